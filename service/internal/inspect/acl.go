@@ -60,19 +60,19 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal returns the Cause to report when a broker denies an action that needs DESCRIBE on CLUSTER, such as "list
-// reassignments". The Cause asks the user to grant that permission. If coordsvc is known to have the permission, the Cause
-// says so instead.
+// refusal explains to the user why a broker denied an action, such as "list reassignments". The action must be one that
+// needs DESCRIBE on CLUSTER, so the usual advice is to grant that permission.
 func (view *View) refusal(action string) Cause {
+	// coordsvc already has DESCRIBE on CLUSTER, so advice to grant that permission would not help.
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
 	}
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether coordsvc has DESCRIBE_CONFIGS on CLUSTER, according to Metadata.
-// [Inspector.Unidentified] uses the result to decide whether to ask the user for that permission. When in doubt, the
-// result is false, so that the user still gets the warning.
+// mayDescribeConfigs reports whether a Metadata response confirms that coordsvc has DESCRIBE_CONFIGS on CLUSTER.
+// [Inspector.Unidentified] advises the user to grant that permission if the result is false. A failed check also returns
+// false, so that the advice isn't lost.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

@@ -109,8 +109,8 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
 
-	// This request requires CLUSTER_ACTION. coordsvc has that permission, or its FindCoordinator request for the keys would
-	// have been denied.
+	// This request requires CLUSTER_ACTION. FindCoordinator for share keys requires the same permission and has already
+	// succeeded, so there is no need to check for it.
 	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
 		return err // OnlyPinged stays set, because this check failed
 	}

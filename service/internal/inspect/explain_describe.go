@@ -169,9 +169,8 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds is reported
-// as missing, unless it could still exist: the broker may be too old to show groups without members, or may have a group
-// type that coordsvc doesn't support. Such a group gets DescriptionNotSeen.
+// describeGroups fetches the description of each group. Every group type has its own API, and the type isn't known in
+// advance, so describeGroups tries the APIs in turn.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)
@@ -203,6 +202,8 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		unresolved = slices.DeleteFunc(unresolved, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
 	}
 
+	// Don't report the remaining groups as missing. The broker may be too old to show groups without members, or may have a
+	// group type that coordsvc doesn't support.
 	if doubt != nil {
 		setNotSeen(unresolved, doubt)
 		return nil

@@ -44,7 +44,8 @@ func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, k
 		return found, nil
 	}
 
-	// No attempt gave a clean response. Return the most recent response that had doubtful errors, if there was one.
+	// Every attempt failed, at least for some keys. If a broker did return results for the individual keys, prefer the most
+	// recent of those to an error for the whole call.
 	if last := doubtful.Load(); last != nil {
 		return *last, nil
 	}

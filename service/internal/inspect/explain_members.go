@@ -78,8 +78,7 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// A member is Awaited if a rebalance is waiting for it. judgeMembers recognizes such a member by its old epoch, because
-// some Kafka versions don't report which partitions a member must still give up.
+// A member that a rebalance is waiting for gets the state Awaited.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
@@ -88,6 +87,9 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		m := &members[n]
 		m.Partitions = new(uint32(has.Partitions))
 		d.Unassigned = d.Unassigned && has.Partitions == 0
+
+		// A rebalance waits for members to give up partitions, but some Kafka versions don't report which partitions are left
+		// to give up. So look for members that haven't reached the group's new epoch.
 		outdated := d.State == "Reconciling" && has.Epoch < a.Epoch
 		switch {
 		case has.Epoch == kafkawire.EpochLeft:
@@ -100,8 +102,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
-	// A member that is gaining partitions normally keeps its old epoch until its next heartbeat. So blame the gaining
-	// members only if the rebalance is waiting for nobody else.
+	// Members that are gaining partitions rarely hold up a rebalance, because they normally catch up at their next
+	// heartbeat. Mark them as Awaited only if no other member is behind.
 	if losing == nil {
 		losing = gaining
 	}
@@ -141,8 +143,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// The group's regular expression can contain any topic name, so show it only to a caller who may see all topics. Only
-	// such a caller passes the check for the empty topic name.
+	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics. Access
+	// is granted by name prefix, so "" is visible only if every name is.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

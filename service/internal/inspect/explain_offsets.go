@@ -16,8 +16,8 @@ const (
 	// maxOffsetChecks limits the check for pending offsets: a call with more keys than this skips the check. Each group
 	// would need its own requests, which compete with heartbeats for the broker's threads.
 	maxOffsetChecks = 500
-	// maxNamedPartitions is the most partitions to name in a group's first OffsetFetch request. If the group's topics have
-	// more, the request names none, which asks for all committed offsets.
+	// maxNamedPartitions limits how many partitions a group's first OffsetFetch request lists. If the group's topics have
+	// more partitions, coordsvc omits the list, and Kafka then returns all of the group's committed offsets.
 	maxNamedPartitions = 10_000
 	offsetsWindow      = 8 // the most OffsetFetch requests in flight on one connection
 )
@@ -38,9 +38,9 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets remembers, between rounds of OffsetFetch requests, where the groups of one coordinator may be stuck. An
-// offset is "pending" while the transaction that wrote it is open, and consumers must wait for it. For each group's
-// Explanation, the map holds the partitions that were pending in every round, with their last committed offsets.
+// pendingOffsets tracks the partitions on which the groups of one coordinator may be stuck. An offset is "pending" while
+// the transaction that wrote it is open, and consumers must wait for it. Each int64 is a partition's last committed
+// offset, which lets the next check see whether the group has advanced.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -80,9 +80,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open
-// transaction. The callback in the last argument decides which partitions of a response look blocked, and
-// which offset to store in h for each.
+// fetch sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open transaction.
+// The callback is called for each partition in a response. If the partition looks blocked, the callback returns true and
+// an offset to remember for the next request.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -100,7 +100,8 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	}
 	done, err := lease.Exchange(ctx, reqs, resps, v, offsetsWindow)
 
-	// A group whose response did not arrive may still be blocked.
+	// Without a response, we can't rule out that an open transaction blocks a group, so keep the unanswered
+	// groups as suspects.
 	remaining := slices.Clone(suspects[done:])
 	for n, e := range suspects[:done] {
 		resp, _ := resps[n].(*kafkawire.OffsetFetchResponse)
@@ -130,9 +131,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 // of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
 // [pendingOffsets]).
 //
-// The result is nil if the group's topics are unknown, or have too many partitions to name in a request. The request then
-// asks for all of the group's committed offsets. That is only a fallback, because Kafka omits a partition whose first
-// commit is still in an open transaction.
+// A nil result makes the request ask for all of the group's committed offsets. That is a last resort for a group whose
+// topics are unknown or have too many partitions. The response to such a request misses any partition whose very first
+// commit is stuck in an open transaction.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

@@ -20,9 +20,8 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	return kafkawire.KeyTypeGroup
 }
 
-// checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. It sets
-// Description.OtherType for each missing key that exists with the other type. It asks all working brokers instead of
-// sending FindCoordinator, which could create the other type's internal topic.
+// checkOtherType detects that the user has mixed up groups and transactional ids. For example, if there is no group
+// "orders" but there is a transactional id "orders", it sets Description.OtherType.
 //
 // The check is skipped in a call with more than MaxDetailed keys.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
@@ -33,8 +32,8 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 	}
 
-	// Skip the check for a caller who may see only some keys. A filter for groups, for example, can't tell which
-	// transactional ids the caller may see.
+	// q.MaySee restricts the caller to some keys, but covers only the requested key type. Don't look at another type for
+	// such a caller: a query for a group could otherwise reveal a forbidden transactional id.
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}
@@ -51,6 +50,8 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
 	}
 
+	// Ask every working broker about the keys. Locating the right broker with FindCoordinator could create an
+	// internal topic.
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
 		return orZero(askNodeOrAddress(ctx, i.cluster, view, node, ask)) // this is only a hint, and doesn't affect the finding

@@ -20,9 +20,8 @@ const (
 	// time, but at least minStuckAfter.
 	stuckAfter    = 2 * time.Second
 	minStuckAfter = 500 * time.Millisecond
-	// firstPause is the time between the first two checks of a key that may be stuck (see [keyCheck]). Each further pause is
-	// twice as long as the one before. The last pause is cut short, so that the final check comes as soon as the state can
-	// count as stuck.
+	// firstPause is the time between the first two checks of a key that seems stuck (see [keyCheck]). The pause doubles
+	// after each check, but never extends the total wait beyond stuckAfter.
 	firstPause = 50 * time.Millisecond
 )
 

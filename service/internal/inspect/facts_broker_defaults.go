@@ -15,14 +15,13 @@ import (
 type brokerDefault struct {
 	// The field highest is the largest value that a broker reported, or 0 if none did.
 	highest int32
-	// notSeen says why a broker that seems to be up did not report its value. Failures of brokers that seem to be down go to
-	// [Facts.Unread].
+	// notSeen says why a broker did not report its default min.insync.replicas, although the broker seems to be up.
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas of all brokers, without waiting for the list of user
-// topics. If a broker's own configs can't be read, its default still shows in the configs of a topic that inherits the
-// value. internalDefault uses an internal topic for that, and returns the zero value if none inherits the default.
+// internalDefault returns the highest default min.insync.replicas of all brokers. [Inspector.readDefault] needs a topic
+// that inherits the default, and choosing an internal topic avoids waiting for the list of user topics. The result is the
+// zero value if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -31,9 +30,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that
-// [Inspector.beginOwnDefaults] has read from the broker configs. The caller must pass a topic that inherits
-// min.insync.replicas, whose configs serve as a fallback.
+// readDefault returns the highest default min.insync.replicas of all brokers. It uses the broker configs that
+// [Inspector.beginOwnDefaults] has read, and falls back on the configs of the given topic. That topic must not set its own
+// min.insync.replicas.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -46,8 +45,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 		}
 	}
 
-	// The remaining brokers reveal their defaults through the topic's configs. With ZooKeeper, this fallback is slow,
-	// because coordsvc asks one broker at a time.
+	// Ask the remaining brokers for the topic's min.insync.replicas. The topic doesn't set a value, so each broker reports
+	// its own default. In a ZooKeeper cluster this can be slow, because coordsvc asks one broker at a time.
 	ofOthers, notSeen := i.highestDefault(ctx, f.View, topic, others)
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
@@ -56,8 +55,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the brokers whose
-	// node ids the pool has verified, which it normally does with just such a request.
+	// Some Kafka-compatible servers close the connection if they are asked for broker configs. The pool normally uses the
+	// same request to verify a broker's node id. So ask only the verified brokers, which should tolerate the request.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -106,11 +105,12 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 	return resp.Resources[0].Settings, nil
 }
 
-// highestDefault returns the highest default min.insync.replicas among the given brokers, whose defaults can differ during
-// a rolling restart. Kafka applies the default of a partition's leader, and any of these brokers may become the leader.
-// Each broker is asked for the configs of the given topic, which must inherit the default.
+// highestDefault returns the highest default min.insync.replicas among the given brokers. Defaults can differ during a
+// rolling restart, and any of these brokers may become a leader and apply its own. The given topic must not set
+// min.insync.replicas, so that each broker reports its default in the topic's configs.
 //
-// The second result is set if a broker seems to be up, but the request for the configs fails.
+// If a broker seems to be up but the request for the configs fails, notSeen says why. An ACL denial doesn't
+// count as a failure.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		// Send a small request first, to tell a broker that is down from one that only fails to return configs.
@@ -131,8 +131,8 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// The failure goes to [Facts.Unread] if the broker seems to be down, so that package verdict can decide whether this
-		// broker's default matters.
+		// The broker seems to be down: it was already late earlier in the call, or didn't even return Metadata. Its default
+		// min.insync.replicas may not matter then, so leave that decision to package verdict (see [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

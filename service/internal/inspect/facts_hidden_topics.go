@@ -20,8 +20,8 @@ type Visibility struct {
 	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
 	// proves nothing.
 	Unlisted Cause
-	// Likely is true if the search for hidden topics could not be completed, but there are probably none. The sign is that
-	// Kafka lets coordsvc describe a topic with a random name. With such broad access, only a DENY ACL could hide a topic.
+	// Likely means that coordsvc probably sees all topics, although the search for hidden ones could not be completed.
+	// coordsvc seems to have a wildcard permission for topics, so only a DENY ACL could hide one.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
 	// kind of authorization. NoACLs is set only if Unlisted is set too.
@@ -52,9 +52,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics, for a broker whose hidden topics could not be listed. The arguments are the
-// outcome of a Metadata request for a random topic name. In practice only a wildcard permission covers such a name, so
-// success suggests that coordsvc sees all topics (see [Visibility.Likely]).
+// guess estimates whether ACLs hide topics, when a broker's log directories could not settle that. The arguments tell
+// whether Kafka authorized a Metadata request for a random topic name. In practice only a wildcard permission covers such
+// a name, so an authorized request suggests that coordsvc sees all topics (see [Visibility.Likely]).
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

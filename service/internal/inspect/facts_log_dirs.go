@@ -22,8 +22,7 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request. The shared result was filtered with one call's snapshot, so
-// storedTopicsNotIn asks the broker again if that snapshot is older than s.
+// Concurrent calls can share one DescribeLogDirs request and its result.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -45,8 +44,8 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
-		// Accept the result only if its snapshot is at least as new as ours. An older snapshot may still list a topic that an
-		// ACL has since hidden, and the result would omit that topic.
+		// A shared result leaves out the topics that the requesting call saw in Metadata. If that Metadata is older than ours,
+		// an ACL may since have hidden one of those topics, and we would miss it. In that case, ask the broker again.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}
@@ -71,8 +70,8 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response for finding topics that ACLs hide. It keeps only the names of the user topics that
-// the broker stores but that Metadata doesn't list.
+// logDirs decodes a DescribeLogDirs response, and keeps only the names of the user topics that are missing from Metadata.
+// ACLs may be hiding those topics: topic ACLs filter Metadata, but not DescribeLogDirs.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 
@@ -93,8 +92,8 @@ func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 		}
 	}
 
-	// Free the full lists of topics. The memory limit covers this response only during decoding, so whatever stays here
-	// would go uncounted.
+	// Drop each directory's list of topics now. The memory limit counts this response only while it is being decoded, so
+	// keeping the lists would use memory that isn't accounted for.
 	clear(r.Dirs)
 
 	return err

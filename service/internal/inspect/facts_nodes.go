@@ -34,13 +34,13 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether the cluster may have more brokers than Metadata lists, so that waiting could bring one back.
-// An unlisted node may be such a broker if it has replicas, or is an up-to-date observer of the controller quorum. A voter
-// that is down or lagging counts too, because a KRaft node can be both controller and broker.
+// MayReturn reports whether the cluster may have a broker that Metadata doesn't list right now. If so, waiting could bring
+// that broker back.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 
-	// If the request for the quorum's state has failed, a missing broker can't be ruled out.
+	// Look for an unlisted node that has replicas or observes the controller quorum. A voter that is down or lagging counts
+	// too, because a KRaft controller can also be a broker. If the quorum request failed, assume that such a node exists.
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
 }
 

@@ -10,18 +10,17 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A broker reads the partition count of an internal topic only when it starts. If the count changes, a restarted broker
-// hashes keys to other partitions, where it won't find the keys' offsets or transaction state. Kafka doesn't report which
-// count a broker uses, so coordsvc hashes some keys with the current count, and asks each broker for their coordinators.
-// Each coordinator should be the leader of the key's partition. A broker that still uses the old count names another
-// broker for some keys.
+// This file detects that an internal topic has gained partitions since the brokers started. A broker reads the partition
+// count only at startup. After a restart, it would look for a key's offsets or transaction state in the wrong partition.
+// Kafka doesn't report which count a broker uses, so coordsvc infers that from FindCoordinator responses (see
+// [resizeCheck]).
 
 // A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
 // a broker would make it hash the topic's keys to other partitions.
 type Resize struct {
 	Topic *Topic
-	// Changed reports that the partition count seems to have changed: some broker names a coordinator that, by its own
-	// Metadata, doesn't lead the key's partition. A proxy that rewrites keys can cause the same mismatch.
+	// Changed reports that the partition count seems to have changed. The evidence is a broker whose FindCoordinator and
+	// Metadata responses disagree about who leads a key's partition. A proxy that rewrites keys can cause the same mismatch.
 	Changed bool
 	// NotSeen says why coordsvc could not check the partition count. It is set only if the check failed at every broker.
 	NotSeen Cause
@@ -99,9 +98,9 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck holds the state for checking whether the partition count of one internal topic has changed. A broker that
-// still uses the old count hashes some keys to other partitions than coordsvc does. The check detects this by looking up
-// keys, and comparing each coordinator with the leader of the expected partition.
+// A resizeCheck tests whether any broker still uses an old partition count for one internal topic. It computes the
+// partitions of some keys with the current count, and expects their leaders to be the keys' coordinators. A broker with an
+// old count returns a different coordinator for some of the keys.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
 	// These keys are made up so that they spread over the partitions (see [scatteredKey]).
@@ -131,8 +130,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that asks one broker for the coordinators of all of s.keys. The argument is a flag in which
-// the function remembers whether ACLs permitted the last full lookup.
+// lookUpAll returns a request that asks one broker for the coordinators of all of s.keys. The flag "allowed" remembers
+// whether ACLs permitted the previous such request, so that the next one can skip testing the permission.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
@@ -166,8 +165,8 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf converts the error of a lookup into a Cause. Cause.Failed means that trying again may help, so it is not set if
-// Kafka denied the lookup or the error is final (see isFinal).
+// causeOf converts the error of a lookup into a Cause. It sets Cause.Failed for errors that may be temporary, but not for
+// an ACL denial or an error such as an unsupported request (see isFinal).
 func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
@@ -195,8 +194,8 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 			return p == nil || p.Leader == f.NodeID
 		}
 
-		// COORDINATOR_NOT_AVAILABLE claims that the key's partition has no leader, which can be compared with the metadata.
-		// Other errors say nothing about the leader.
+		// Only two kinds of result can be compared with the leader in Metadata: a coordinator, or COORDINATOR_NOT_AVAILABLE,
+		// which means "no leader". Other errors say nothing about the leader.
 		conclusive := f.Err == nil || f.ErrorCode == kafkawire.ErrCoordinatorNotAvailable
 		if conclusive && !slices.ContainsFunc(topics, explains) {
 			return true
@@ -205,9 +204,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats a lookup that named unexpected coordinators, to rule out a leader change as the cause. It fetches the
-// topic's Metadata before and after the lookup, on the same connection. If a coordinator was the leader at neither moment,
-// confirm sets Resize.Changed. Resize.Topic holds the latest Metadata.
+// confirm repeats a lookup that returned unexpected coordinators, because a leader election can look like a changed
+// partition count. It reads the partition leaders before and after the lookup, on the same connection. The result has the
+// latest leaders in Topic, and Changed is true if a coordinator contradicts both reads.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -17,8 +17,8 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps lists the internal topics for which coordsvc has no way to ask the leaders whether they serve their partitions.
-	// One possible cause is a missing permission. Failed requests are not listed here, but in each topic's Responses.
+	// Gaps has an entry for each internal topic whose coordinators can't be tested, for example because coordsvc lacks a
+	// permission. A failed test request is usually recorded in the topic's Responses instead.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -93,14 +93,16 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of an internal topic, in parallel, whether they act as coordinators for their partitions. It
-// skips the brokers in "except", and records the outcomes in topic.Responses. It returns a Cause only if coordsvc can't
-// make this check, for example for lack of a permission. A failed request is only recorded, not returned.
+// askLeaders asks the leaders of an internal topic, in parallel, whether they act as coordinators, and records the
+// outcomes in topic.Responses. It skips the brokers in "except". The result says why the question can't be asked, for
+// example for lack of a permission.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
 		return why
 	})
+
+	// Leave out failed requests, such as timeouts, because topic.Responses already records them.
 	return cmp.Or(slices.DeleteFunc(causes, func(why Cause) bool { return why.Failed })...)
 }
 
@@ -121,8 +123,8 @@ func (s *Survey) addLoading(topic *Topic) {
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 
-	// After a change of the partition count, a transaction coordinator may keep reporting that it is loading. Drop those
-	// reports too.
+	// The rest applies only to transactions. After a change of the partition count, a transaction coordinator may keep
+	// reporting that it is loading, so remove those reports from s.Loading.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}

@@ -28,22 +28,23 @@
 //
 // # Adding a fact to a verdict
 //
-//  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
-//     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
-//     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go.
-//  2. Send the request from [Inspector.Complete]. The command ok-to-stop calls Complete with the brokers that would stop.
-//     The commands is-whole and partitions call it with all running brokers. Start the request with survey.Go (survey is
-//     a WaitGroup in Complete), so that it runs in parallel with the other requests. Pass on the context, which carries
-//     the call's deadline and counts the response against the memory limit. For a fact about the cluster, use askAny
-//     with f.sources(), so that an up-to-date broker answers. Use askNode for one broker, and [each] for many brokers.
-//  3. Store the result in [Facts].
-//  4. Handle a failed request. Normally a failure should rule out a SAFE verdict, so append a [Gap] to f.Gaps once
-//     survey.Wait has returned. The gap's cause is failed(err), and its kind is GapCluster. If you need a new kind, add
-//     it to gap.go and describe it at Gap.kind in the .proto.
-//  5. In three cases, don't use f.Gaps. If the verdict can do without the fact, store the failure in a field whose name
-//     ends in NotSeen. If every broker gets the request, pass each failure to [View.noteUnread]. If you mean to ignore
-//     the failure, always use [orZero].
-//  6. Judge the fact with a rule in package verdict.
+//  1. Write a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short example.
+//     Use [speaks] to skip brokers that are too old for the API. If the response has an error code, return a codeError.
+//  2. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go.
+//  3. Choose whom to ask. For a fact about the cluster, use askAny with f.sources(), so that an up-to-date broker
+//     answers. Use askNode for one broker, and [each] for many brokers.
+//  4. Send the request from [Inspector.Complete]. The command ok-to-stop calls it with the brokers that would stop.
+//     The commands is-whole and partitions call it with all running brokers.
+//  5. Start the request on Complete's WaitGroup (survey.Go), so that it runs in parallel with the other requests. Pass
+//     on the context, which carries the call's deadline and counts the response against the memory limit.
+//  6. Store the result in [Facts].
+//  7. Decide how to report a failed request. If every broker gets the request, pass each failure to [View.noteUnread].
+//     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen. To ignore the
+//     failure, always use [orZero].
+//  8. Any other failure should rule out a SAFE verdict, so append a [Gap] to f.Gaps once survey.Wait has returned. Give
+//     the gap the cause failed(err) and the kind GapCluster. If you need a new kind, add it to gap.go and describe it
+//     at Gap.kind in the .proto.
+//  9. Judge the fact with a rule in package verdict.
 package inspect
 
 // The prefix of a file's name says which feature the file belongs to:

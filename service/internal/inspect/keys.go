@@ -75,8 +75,8 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	return all
 }
 
-// loadingPause is the pause before coordsvc repeats a request to a coordinator that is not ready. Such a coordinator is
-// still loading its keys, or rejects requests for a partition although it is the partition's leader.
+// loadingPause is the pause before coordsvc repeats a request to a coordinator that is not ready. For example, the broker
+// may still be loading its keys, or may not yet know that it leads a partition.
 const loadingPause = 250 * time.Millisecond
 
 // keysOf lists the keys (such as group ids) that one broker coordinates, and retries while the broker is loading. It also
@@ -125,9 +125,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the broker's list may lack keys, for example because the broker is still loading a
-// partition. It judges by the outcome of [Inspector.askLeader], so call that method first and pass the Cause that it
-// returns. A true result tells the caller to stop, because asking the broker again wouldn't help.
+// checkServing sets k.Incomplete if the broker's list may lack keys, for example because a partition is still loading. It
+// returns true to tell the caller that asking the broker again wouldn't help. The argument "why" must come from an earlier
+// call to [Inspector.askLeader].
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -23,8 +23,8 @@ type Count struct {
 	// topic's partitions are unknown.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a failure, such as a timeout, kept a broker from returning all its keys. It is not set for a missing
-	// ACL, or for a broker that doesn't support listing this type of key (see also [Keys.isCutShort]).
+	// Cut reports that the count may be too low because of a failure, such as a timeout. A missing ACL is not such a
+	// failure, and neither is a broker's lack of support for listing this type of key.
 	Cut bool
 
 	loading []int32
@@ -65,12 +65,13 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// servesMadeUpKey reports whether a leader has accepted a request about a key that coordsvc made up. Call it only for
-	// the leaders in nodes, because other goroutines may still be storing the responses of the other leaders.
+	// servesMadeUpKey reports whether a leader has answered a request about a made-up key without an error, such as an ACL
+	// denial. Call it only for the leaders that i.Keys has just asked. Other goroutines may still be storing the responses
+	// of the remaining leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 
-	// Check whether ACLs hide keys. That is unnecessary if a leader has accepted a made-up transactional id, because
-	// coordsvc then probably has a wildcard permission for all ids.
+	// ACLs may hide keys from the count, so check for that. Skip the check if coordsvc was just allowed to describe a
+	// made-up transactional id. An ACL that covers a made-up id is probably a wildcard for all ids.
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
@@ -159,10 +160,10 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// A permission on CLUSTER makes all groups visible, but there is no such permission for transactional ids. So ask
-	// about a made-up id: if coordsvc may describe that id, we assume that it may describe every id. Any broker will do,
-	// because a broker checks the permission even for an id that it doesn't coordinate.
+	// Find out whether coordsvc may see all transactional ids. A permission on CLUSTER makes all groups visible, but there
+	// is no such permission for ids. So ask about a made-up id, and assume that an ACL that covers this id covers them all.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
+		// Any broker will do, because a broker checks the ACLs even for an id that it doesn't coordinate.
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})
 	})
 	if err != nil && !isFinal(err) && !view.unrestricted {

@@ -77,8 +77,8 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	}
 }
 
-// Stateless returns a [Gap] that names the brokers that listed their groups without a state, such as "Stable". These
-// brokers are too old to report states. If there are none, the result is nil.
+// Stateless returns a [Gap] for the brokers whose groups can't be filtered by state, or nil if there are none. Such
+// brokers are too old to report whether a group is "Stable" or "Empty", for example.
 func (l *Listing) Stateless() []Gap {
 	var nodes []int32
 	for _, of := range l.lists {

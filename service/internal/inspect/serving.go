@@ -27,7 +27,8 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders returns the running followers that are out of sync in this topic, each with the leaders that it lags behind.
+// LostLeaders helps to find a leader that makes its followers fall behind in this topic. The result maps each running
+// follower that is out of sync to the leaders of the affected partitions.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -59,7 +60,8 @@ func (t *Topic) hasFailedFollower(node int32) bool {
 	hasFailed := func(follower int32) bool {
 		b := evidence.Broker(follower)
 
-		// If coordsvc had enough time and still could not check the follower, the follower may have just died.
+		// A broker that has just died can have the state BrokerNotChecked, because the controller quorum heard from it moments
+		// ago. So suspect an unchecked follower too, except if coordsvc merely ran out of time.
 		mayHaveJustDied := b.State == partitions.BrokerNotChecked && !b.OutOfTime
 
 		return follower != node && (b.Fails() || mayHaveJustDied)
@@ -149,9 +151,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader asks a leader whether it serves the partitions in indexes. If the response is late, it may ask again (see
-// askTwice). A late share coordinator is not asked again, because it is usually waiting for a commit, which would hold up
-// a second request too.
+// probeLeader asks a leader whether it serves the partitions in indexes. For groups and transactional ids, it may repeat a
+// request whose response is late (see askTwice).
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -161,6 +162,8 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return askTwice(ctx, i.cluster, view, node, ask)
 	}
 
+	// Ask a share coordinator only once. A slow response usually means that a write is waiting to commit, and a second
+	// request would wait for the same write.
 	why, err := askNode(ctx, i.cluster, node, ask)
 	if api, closed := pool.ClosedOn(err); !closed || api != kafkawire.APIKeyReadShareGroupStateSummary {
 		return why, err
@@ -202,8 +205,8 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A share coordinator responds only after its pending writes commit, so a timeout is expected while one of its
-		// followers is down. If no follower has failed, record the missing response as a failed check.
+		// Report a missing response as a failed check, except if a failed follower explains it. A share coordinator responds
+		// only after its pending writes commit, and those writes hang while an in-sync follower is down.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -244,17 +247,17 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can take seconds.
-// If the broker seems to be at that stage, allowForCreation marks the partitions that it doesn't serve yet as
-// [partitions.CannotTell], and returns the reason.
+// allowForCreation keeps a new share coordinator from being reported as broken during the seconds that it takes to create
+// its partitions. If the unserved partitions of the broker are all new, allowForCreation marks them as
+// [partitions.CannotTell]. It then returns a Cause that explains this to the user.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
 	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
 
-	// A partition in its first leader epoch started out empty, so it can't have failed to load. With an older partition, the
-	// alarm may be real.
+	// A partition counts as old once it is past its first leader epoch. An old partition may really have failed to load,
+	// whereas a new one started out empty and had nothing to load.
 	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
 		return Cause{}
@@ -293,26 +296,27 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership double-checks partitions that a broker seems to have lost. Call it after the broker has refused a key of
-// each partition, and has named another broker as that key's coordinator.
+// checkLeadership finds out whether a broker is still the leader of the partitions in indexes. Call it after the broker
+// has rejected a request for each partition, and has named another broker as the coordinator.
 //
-// The broker's own Metadata shows which of these partitions have really moved. checkLeadership marks those as
-// [partitions.HasLeft] in t.Responses.
+// checkLeadership reads the broker's own Metadata. If that no longer shows the broker as a partition's leader, the
+// partition is marked as [partitions.HasLeft] in t.Responses.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
 	}
 
-	// Assume that the partitions have moved until Metadata shows otherwise.
+	// First mark all the partitions as having left this broker. The code below undoes that for those that the
+	// broker still leads.
 	t.Responses.set(indexes, partitions.HasLeft)
 	own, err := readTopic(ctx, lease, t.KeyType)
 	if err != nil {
 		return err
 	}
 
-	// A broker that still leads the partition presumably hashed our key to a different one, using an old
-	// partition count (see facts_partition_count.go). Its refusal then says nothing about the partition that
-	// we meant, so discard the refusal.
+	// A broker can reject our request for a partition that it still leads. Presumably it used an old partition count, and so
+	// hashed our key to the wrong partition (see facts_partition_count.go). Such a rejection says nothing about the
+	// partition that we meant, so discard it.
 	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -351,8 +355,8 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 
-	// Start with a fallback key, which may hash to any partition. If Metadata left out partitions, t.Size is too small, and
-	// the search finds no key for the highest numbers.
+	// Give each partition a placeholder, which the loop below replaces with a key that hashes to that partition. The highest
+	// partition numbers can keep the placeholder, because t.Size is too small if Metadata left out partitions.
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)
@@ -375,7 +379,8 @@ func (t *Topic) madeUpKey(n int) string {
 	}
 	size := len(t.Partitions)
 
-	// Give consecutive keys the same group, because each group takes a separate request.
+	// coordsvc sends one request per share group. To save requests, use all partitions with one group id before moving on to
+	// the next id.
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 

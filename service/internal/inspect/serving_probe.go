@@ -92,8 +92,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	case kafkawire.ErrNone, kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator, kafkawire.ErrClusterAuthorizationFailed:
 		return code, nil
 	default:
-		// Even COORDINATOR_NOT_AVAILABLE is inconclusive. The response waits for earlier writes, and one of those may just
-		// have timed out.
+		// Even COORDINATOR_NOT_AVAILABLE doesn't prove that the broker has stopped serving the partition. A working
+		// coordinator can return that code if an earlier write has just timed out.
 		return 0, fmt.Errorf("the broker returned %s", code.Name())
 	}
 }
@@ -109,8 +109,8 @@ const probeKey = pool.MadeUpKey
 func scatteredKey(n uint32) string {
 	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
 
-	// Scramble n, because Java's string hash works in powers of 31. With 31 partitions, keys such as "k-17" and "k-27" would
-	// mostly land in the same partition, chosen by their last digit.
+	// Scramble n, because similar keys can pile up in a few partitions. For example, the Java hashes of "k-17" and "k-27"
+	// differ by 31, so both keys would land in the same one of 31 partitions.
 	return fmt.Sprintf("%s-%x", probeKey, n*spread)
 }
 

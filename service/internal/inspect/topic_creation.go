@@ -14,9 +14,8 @@ import (
 // thread waiting for ZooKeeper. When there is such a risk, a call first looks up just one key, the "trial
 // key". The pool sends these trial lookups one at a time.
 
-// trialKeyTimeout is how long CheckCreation waits when it tests whether lookups hang (see [Inspector.lookUpTrialKey]).
-// After a timeout, it reads Metadata to see whether the internal topic exists. The test comes first because a Metadata
-// response can be megabytes long.
+// trialKeyTimeout is how long a trial lookup may take before CheckCreation suspects that lookups hang (see
+// [Inspector.lookUpTrialKey]).
 const trialKeyTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup might make a broker create the internal topic for key type t in ZooKeeper. If
@@ -32,6 +31,7 @@ func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
+		// Try a lookup first. Metadata would show whether the internal topic exists, but that response can be megabytes long.
 		harmless, err := i.lookUpTrialKey(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
@@ -56,9 +56,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for a FindCoordinator response that seems to have been lost. The pool
-// waits because the request may be blocking a broker thread while the broker creates the internal topic. Once that topic
-// exists, the request can't be blocking anything.
+// checkLostLookup keeps a lost FindCoordinator response from holding up the pool. The pool waits for such a response
+// because the broker may still be creating the internal topic, with one thread blocked. If the topic turns out to exist,
+// checkLostLookup tells the pool to stop waiting.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -79,13 +79,13 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey sends a real lookup, normally of just the first key, to test whether lookups hang. They can hang while
-// the broker waits for ZooKeeper to create the internal topic. If there is no such risk (see [Inspector.MayCreateTopic]),
-// lookUpTrialKey skips the test.
+// lookUpTrialKey tests whether lookups hang, as they can while a broker waits for ZooKeeper to create the internal topic.
+// It sends a real lookup, normally for keys[0] alone. It skips the lookup if there is no such risk (see
+// [Inspector.MayCreateTopic]).
 //
-// The result is true if the caller can look up all its keys without the risk of blocking a broker thread.
-// The error matters only if the result is false, and then gives the reason. The test takes at most half of
-// the time that is left in ctx.
+// A true result means that the caller can look up all its keys without the risk of blocking a broker thread.
+// The error matters only with a false result, and gives the reason. lookUpTrialKey uses at most half of the
+// time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -15,15 +15,16 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// seenTopics remembers which internal topics are known to exist, by key type. The entries needn't expire, because Kafka
-// never deletes an internal topic. If somebody deletes such a topic by hand, the next lookup creates the topic again.
+// seenTopics remembers which internal topics are known to exist, by key type. The entries never expire,
+// because Kafka doesn't delete internal topics on its own. If an operator deletes one, the next lookup
+// simply makes the broker create it again.
 type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 
 // An Absence means that an internal topic doesn't exist, or that coordsvc can't tell whether it does. Looking up a key
 // might then create the topic, so a call that must not create topics has to skip the lookup.
 type Absence struct {
-	// Hidden means that coordsvc can't tell whether the topic exists. Metadata doesn't show the topic, and coordsvc found no
-	// broker that acts as the coordinator of any key.
+	// Hidden means that coordsvc can't tell whether the topic exists, for example because an ACL keeps it out of Metadata. A
+	// broker that coordinates a key would have proved that the topic exists, but coordsvc found no such broker.
 	Hidden bool
 	// Denied holds the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
@@ -55,9 +56,8 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	return absence, err
 }
 
-// AwaitTopicAbsent is like TopicAbsent, but retries during an outage until ctx ends, as a lookup does. It retries only if
-// some broker has responded before. Otherwise the bootstrap addresses may be wrong, and "coordsvc watch" and the console
-// should show the error at once.
+// AwaitTopicAbsent is like TopicAbsent, but retries during an outage until ctx ends, as a lookup does. It doesn't retry if
+// no broker has ever responded.
 func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	const retryAfter = 250 * time.Millisecond
 
@@ -74,6 +74,8 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 			return absence, err
 		}
 
+		// If no broker has ever responded, the bootstrap addresses may be wrong. "coordsvc watch" and the console should show
+		// that error at once.
 		hasEverResponded := !i.cluster.Status().LastResponse.IsZero()
 		if hasEverResponded && pause(ctx, retryAfter) == nil {
 			continue
@@ -130,9 +132,9 @@ const minConfirmWait = 500 * time.Millisecond
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// Many calls run this check, because __transaction_state is always missing in a cluster that has never used transactions.
-// One slow broker must not delay all those calls. So once the answer is clear, checkMissing waits only briefly for the
-// remaining brokers.
+// A missing topic is common: a cluster that has never used transactions has no __transaction_state. Many calls therefore
+// run this check, and one slow broker must not delay them all. Once it is clear whether the topic exists, checkMissing
+// waits only briefly for the remaining brokers.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	// Avoid the brokers that were slow to respond earlier in this call.
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
@@ -184,12 +186,11 @@ type keySearch struct {
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes asks the nodes for proof that an internal topic exists. The topic exists if a node serves or is loading one of
-// the given keys, or if the node's list of groups or transactions isn't empty. anyServes asks about all the given keys
-// rather than a sample, because ACLs and leaders differ by key.
+// anyServes looks for proof that an internal topic exists, by asking the nodes whether they act as coordinators. A node
+// gives that proof by serving or loading one of the given keys, or by listing any group or transaction.
 //
-// The first few responses often settle whether the topic exists. anyServes then calls onConclusive, so that the caller can
-// stop waiting for slow brokers.
+// anyServes calls onConclusive as soon as it knows enough, which is often before all nodes have responded. The caller can
+// use that to stop waiting for slow brokers.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -201,6 +202,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	var probed atomic.Int32
 	var mu sync.Mutex
 	failures := each(nodes, func(node int32) error {
+		// Ask about all the keys. A sample might contain only keys that ACLs deny, or that other brokers coordinate.
 		denials, err := askNodeOrAddress(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
 		mu.Lock()
 		maps.Copy(search.denied, denials)
@@ -210,8 +212,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			err = nil
 		}
 
-		// Every broker except the coordinator refuses a key, so refusals are conclusive only after all brokers that can be
-		// asked have answered.
+		// Only a key's coordinator serves the key, so one broker's refusal doesn't show that the topic is missing. Refusals
+		// are conclusive only after every broker that coordsvc can ask has answered.
 		if err == nil && int(probed.Add(1)) == len(nodes) {
 			onConclusive()
 		}
@@ -225,8 +227,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// One broker is enough if it serves a key or has listed its keys. Also stop waiting if a broker doesn't support or
-		// allow such a list.
+		// One broker can settle whether the topic exists, by serving a key or by returning its list of keys, even an empty
+		// one. A broker that doesn't support or allow listing counts as having returned an empty list.
 		if serves.Load() || hasList.Load() {
 			onConclusive()
 		}
@@ -242,9 +244,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a [request] that asks one broker about the keys, probesPerRound at a time. If the broker serves or is
-// loading one of them, the request sets *serves. Requests to several brokers share that flag, and all stop early once it
-// is set. The request's result maps each key that Kafka denied to its error code.
+// probeUntil returns a [request] that asks one broker whether it coordinates any of the keys. If the broker serves or is
+// loading one, the request sets *serves. The request returns the keys that ACLs denied, with their error codes.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}
@@ -257,6 +258,8 @@ func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request
 					serves.Store(true)
 				}
 			}
+
+			// The requests to all brokers share the flag, so each can stop as soon as any broker serves a key.
 			if err != nil || serves.Load() {
 				return denials, err
 			}

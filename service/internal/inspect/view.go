@@ -250,12 +250,15 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks an old broker whether it has an authorizer. If it has none, the view records that coordsvc may see
-// everything, and topics in the state [Hidden] change to [Missing]. Newer brokers need no such check: Metadata shows
-// coordsvc's permissions from v8 on, and tells a denied topic from a missing one from v10 on.
+// checkAuthorizer asks an old broker whether it has an authorizer, because old Metadata versions don't show what ACLs
+// hide. Without an authorizer nothing is hidden, so the view records that coordsvc may see everything, and [Hidden] topics
+// become [Missing].
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
+
+	// Newer brokers need no check. Metadata v8 shows coordsvc's permissions, and v10 also distinguishes denied topics from
+	// missing ones.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
@@ -353,9 +356,9 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// The request hangs while ZooKeeper is down, so addSettings gives up in time for the API call to report the outage (see
-// [describeInTime]). That time limit is computed from the deadline of ctx. So pass the API call's own context, not one
-// that several calls share.
+// Pass the API call's own context, not one that several calls share. In a ZooKeeper cluster, DescribeConfigs gets only
+// half of the time left in ctx, because it hangs during a ZooKeeper outage (see [describeInTime]). The other half lets the
+// API call report the outage.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()
@@ -392,12 +395,13 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap (a fact that coordsvc could not check) for each Hidden topic, and for each Present topic whose
-// min.insync.replicas is unknown. It doesn't repeat the gaps that [View.correctMissing] has added.
+// reportHidden records what coordsvc could not find out about the internal topics. It adds a [Gap] if it is unknown
+// whether a topic exists, or what the topic's min.insync.replicas is.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]
 		switch {
+		// If t.unconfirmed is set, View.correctMissing has already added a gap for the topic.
 		case t.State == Hidden && t.unconfirmed == nil:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.needsExistenceCheck && view.configsFailure.Failed { // the topic may simply not exist, so don't blame an ACL

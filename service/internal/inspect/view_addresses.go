@@ -85,8 +85,7 @@ var errNotIdentified = errors.New("coordsvc could not check which broker respond
 // broker is behind each address, but pauses those checks after a failure (see [pool.Cluster.IDsPaused]). During the pause,
 // a broker with an unverified address counts as not checked, even if it seemed to respond.
 //
-// On some Kafka-compatible systems, the pool can never verify an address, so that rule would discard every response.
-// Therefore, if no address at all is verified, a broker stays trusted as long as it has refused none of its partitions.
+// There is an exception if no address at all is verified, as happens on some Kafka-compatible systems.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -94,9 +93,12 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
+		// If no address at all is verified, doubting them all would discard every response. In that case, doubt only a broker
+		// that has rejected requests for a partition that it leads.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
-			// A refusal from an unverified address may come from another broker, so it says nothing about the partition.
+			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
+			// rejections say nothing about the partitions, so discard them.
 			refused := topic.ledWith(node, partitions.Refuses)
 			topic.Responses.set(refused, partitions.NotReached)
 			inDoubt = inDoubt || refused != nil
@@ -123,18 +125,20 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether to call [Inspector.findAddressProblem] for a broker. There is no need if the pool
-// already knows which broker is at the address.
+// canCheckAddress reports whether [Inspector.findAddressProblem] can tell us anything new about a broker's address. It
+// returns false if that check can't work, or if the pool has already verified the address.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
-	// The address check relies on Kafka's way of assigning keys to partitions, which rules out Redpanda and an Unlisted
-	// topic. The check also needs a list of the broker's keys.
+	// The address check assumes that keys are assigned to partitions as in Kafka. We can't assume that for Redpanda, or for
+	// a server that serves keys without showing their internal topic (see [Unlisted]).
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
+
+	// The address check starts from a list of the broker's keys, so Kafka must be able to list this type of key.
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
 // findAddressProblem checks whether the node's address leads to another broker, and returns nil if it finds no proof of
-// that. Pass the keys that a list request to this address returned. A broker lists only the keys that it coordinates, so
-// their coordinator is the broker that really answered (see [pool.Lease.Identify]).
+// that. Pass the keys that were listed at this address. A broker lists only its own keys, so looking up their coordinator
+// reveals which broker sent the list (see [pool.Lease.Identify]).
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -146,8 +150,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A list that is already marked as incomplete normally needs no address check. The exception is a broker that refuses
-	// its own partitions, which is a typical sign of a wrong address.
+	// The broker's address is worth checking if we are about to accept its list of keys as complete. A check is also
+	// worthwhile if the broker rejects requests for partitions that it leads, which is typical of a wrong address.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -160,9 +164,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals makes sure that a coordinator isn't blamed for another broker's refusals. If the node's address leads to
-// another broker, the real coordinator was never asked about the keys. checkRefusals then changes each key's finding to
-// Unreachable.
+// checkRefusals double-checks keys that their coordinator seems not to serve. The coordinator's address may lead to
+// another broker, which would reject these keys even if the coordinator is healthy. If the address does prove wrong,
+// checkRefusals changes each key's finding to Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -186,9 +190,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists empties each list of keys that merely repeats another broker's list, and marks it as incomplete.
-// Identical lists mean that two addresses lead to the same broker. checkList can miss that, because its test needs
-// permission to describe the keys.
+// dropDuplicateLists handles two addresses that lead to the same broker, and so return the same groups or transactional
+// ids. It empties the duplicate list and marks that list as incomplete. [Inspector.checkList] looks for wrong addresses
+// too, but finds them only if coordsvc has permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -15,8 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read is an optional replacement for [Inspector.bareView], which fetches the view. currentView skips the fetch if its
-	// initial request for the broker list has already returned an up-to-date view.
+	// read lets a caller fetch the view in its own way. Nil means [Inspector.bareView]. To keep the view fresh, the function
+	// must not reuse a Metadata request that was sent before the given time. It isn't called if the first Metadata response
+	// already gave an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -93,12 +94,12 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned returns a view with all the facts that the plan asks for. To save a round trip, it starts from
-// roll.view if that is set. To keep the view fresh, plan.read must not reuse a Metadata request sent before
-// the time in the argument "began".
+// readPlanned gets a view of the cluster, and calls plan.complete to add further facts. The time argument says how fresh
+// the view must be (see viewPlan.read).
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
+		// The call's first Metadata response came from an up-to-date broker, so reuse it to save a round trip.
 		view = roll.view
 	case plan.read != nil:
 		view, err = plan.read(ctx, roll, began)
@@ -139,16 +140,16 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 }
 
 // completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
-// If an internal topic seems to be missing, the caller must still confirm that. [Inspector.Complete] does so in parallel
-// with its other requests, which saves round trips.
+// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. The caller must run that check
+// later through [Inspector.Complete], where it overlaps with other requests and so saves round trips.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes saves a round trip if ACLs don't restrict coordsvc. Kafka logs every key that it denies, so probeIfAllowed
-// normally tests its permission with one key before it sends the rest. allowProbes records that this test is unnecessary.
+// allowProbes lets [Inspector.probeIfAllowed] send all its keys at once if ACLs don't restrict coordsvc, which saves a
+// round trip. By default, that method tries a single key first, because Kafka logs every key that ACLs deny.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -30,9 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting finds out why a broker that Metadata lists has only offline replicas. With ZooKeeper, the cause can be a
-// restart or a failed disk, so findRestarting asks the broker itself. It adds each such broker to view.restarting or
-// view.lostDisks.
+// findRestarting examines the listed brokers whose replicas are all offline. With ZooKeeper, that can mean a restart or a
+// failed disk, so findRestarting asks each broker and adds it to view.restarting or view.lostDisks. With KRaft,
+// findRestarting does nothing.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {

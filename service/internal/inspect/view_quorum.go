@@ -106,10 +106,12 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // network, quorumFor adds twice the time that the [firstResponse] took.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It returns nil without asking
-// if the cluster might deny the request, or is Redpanda. Pass quorumAlways to ask anyway.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. If Kafka might deny the
+// request, or the cluster is Redpanda, quorumFor may skip the request and return nil. With quorumAlways, it never skips
+// the request.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs DESCRIBE on CLUSTER, and SeesAllGroups shows whether coordsvc is known to have that permission.
+	// DescribeQuorum needs DESCRIBE on CLUSTER, the same permission that lets coordsvc see all groups. Treat Redpanda like a
+	// cluster that would deny the request.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -129,8 +131,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// A ZooKeeper cluster that is migrating to KRaft has a quorum too. [Quorum.checkMigration] can't test that quorum
-	// through the broker that Metadata names as the controller, so ask that broker last.
+	// A ZooKeeper cluster that is migrating to KRaft has a quorum too, which [Quorum.checkMigration] tests with a request
+	// that brokers forward. That test works only on brokers other than the one that Metadata names as the controller. So
+	// move the controller to the end of sources.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -177,11 +180,14 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum marks the quorum check as failed if it was skipped although some broker supports DescribeQuorum. That can
-// happen during a migration to KRaft, when only some brokers support that API. Call requireQuorum as late as possible,
-// because the pool may still be connecting to those brokers.
+// requireQuorum keeps a migration to KRaft from hiding the controller quorum. During a migration, only some brokers
+// support DescribeQuorum, so coordsvc may have asked the wrong broker and skipped the quorum check. requireQuorum marks
+// such a check as failed.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
+
+	// The pool may still be connecting to the brokers that support DescribeQuorum, so call requireQuorum only after
+	// gathering the other facts.
 	if wasSkipped && i.quorumDescribers() != nil {
 		view.Quorum = &Quorum{NotSeen: Cause{Text: "no broker that supports DescribeQuorum responded in time", Failed: true}}
 	}
@@ -198,9 +204,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long we have been waiting for the controller quorum to respond, starting when the first
-// request has a connection. If a request times out and another follows soon, the two count as one wait. This is because
-// concurrent calls share requests, so one call may wait for several requests in a row.
+// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, not counting the time to
+// get the first connection. One API call may have to sit through several requests in a row, because concurrent calls share
+// them. So the clock keeps running when a request times out and another soon follows.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -258,10 +264,11 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether coordsvc has stopped waiting for the controller quorum, so that the next request starts a new
-// measurement. The caller holds w.mu.
+// isIdle reports whether the last wait for the controller quorum is over. If so, the next request restarts the clock
+// (w.since). The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// After a timeout, keep measuring for minSilence, so that a prompt retry counts as part of the same wait.
+	// A request that ends without a timeout sets w.since to w.ended, which ends the wait at once. After a timeout, the wait
+	// stays open for minSilence, so that a prompt retry can continue it.
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 

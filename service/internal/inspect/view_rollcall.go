@@ -57,8 +57,8 @@ type firstResponse struct {
 	took time.Duration
 }
 
-// askFirst gets the list of brokers by sending Metadata to any of them. If the version allows it, it also asks for the
-// internal topics of the given key types, which can save a second request.
+// askFirst sends a call's first Metadata request, to any broker, to learn which brokers exist. If that broker is new
+// enough, the request also names the internal topics of the given key types, which can save a second request.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
@@ -98,9 +98,9 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 	}
 }
 
-// askForLists asks each given broker for its list of brokers, waits briefly, and records the replies in r. It asks only
-// brokers that are in r.first.nodes, pass r.mayAsk, and have not been asked yet. For a broker older than Kafka 0.10, it
-// connects but sends no Metadata request, because the response would include all topics.
+// askForLists runs one round of the roll call. It asks the given brokers for their broker lists, waits briefly, and
+// records the replies in r. It skips brokers that were already asked, that r.mayAsk rejects, or that are not in
+// r.first.nodes.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -114,6 +114,8 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	brief, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 	defer cancel()
 
+	// A broker older than Kafka 0.10 would add all topics to its Metadata response. So for such a broker, askForList only
+	// checks that it can connect.
 	ask := func(node int32) rollReply {
 		reply := i.askForList(brief, node)
 		if reply.isLate() && i.awaitDNS(ctx, node) {
@@ -161,8 +163,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// slowFactor leaves room for brokers that coordsvc has yet to connect to, as happens right after startup. Each of them
-	// may be as slow as the first broker, so allow several times as long as the first request or a dial took.
+	// Right after startup, coordsvc has yet to connect to most brokers, and each may be as slow as the first one. So the
+	// wait is a multiple (slowFactor) of the time that the first request or a dial took.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -186,8 +188,8 @@ func (r *rollCall) isUnanimous() bool {
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 
-	// Reusing the first Metadata response saves a request. Do so only if its sender is up to date and still
-	// lists the same brokers.
+	// Discard the view from the first Metadata response, which may be stale. To save a request, the loop restores the view
+	// if the broker that supplied it is up to date and still lists the same brokers.
 	r.view = nil
 	for _, node := range sources {
 		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
@@ -202,9 +204,9 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// A list that equals r.first.nodes can't rule out a node, because the given nodes come from that same list.
+		// Skip the replies that match the first broker list, because all the given nodes appear in that list.
 		if !slices.Equal(reply.listed, r.first.nodes) {
-			// A reply without a list, such as a failed one, keeps all nodes.
+			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
 		}
 	}
@@ -313,16 +315,15 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the brokers to ask when a call shouldn't wait for slow ones. A broker counts as slow if the earlier
-// request for its broker list timed out, or took at least d.
+// quickerThan helps a call avoid waiting for slow brokers. It returns the brokers of the view, leaving out those that
+// timed out or took at least d when asked for their broker lists.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]
 		return !reply.isLate() && reply.request < d
 	}
 
-	// If no broker is known to be both quick and up to date, keep the slow brokers too, because the quick ones may have
-	// stale metadata.
+	// The quick brokers may all have stale metadata. If none of them is known to be up to date, return the slow brokers too.
 	if !slices.ContainsFunc(view.sources(), isQuick) {
 		return view.Brokers
 	}

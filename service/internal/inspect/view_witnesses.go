@@ -30,9 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses chooses the brokers for a second round of requests for broker lists, which check for stale metadata. By
-// then, the view or the quorum may have revealed a fault, which makes every broker worth asking. Without a fault, the
-// brokers from plan.concerned are enough.
+// laterWitnesses chooses the brokers for the second round of the check for stale metadata. If coordsvc has seen a sign of
+// a fault by then, such as a lagging voter, it chooses every broker. Otherwise the brokers that matter to the call
+// (plan.concerned) are enough.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -41,8 +41,8 @@ func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes 
 	return plan.concernedIn(view)
 }
 
-// concernedIn returns the brokers that the call needs to ask for their broker lists, such as the replicas of a key's
-// partition. It returns nil if the view or plan.concerned is nil.
+// concernedIn returns the brokers that matter to the call, such as those with a replica of a key's partition. coordsvc
+// includes them when it checks brokers for stale metadata.
 func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	if view == nil || plan.concerned == nil {
 		return nil
