@@ -7,8 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// LostLeaders maps each running follower to the leaders of the partitions in which it is out of sync. That helps to find
-// the broker at fault: if several followers lag behind the same leader and no other, that leader is the likely cause.
+// LostLeaders helps to find the broker at fault when followers are out of sync. It maps each running
+// follower to the leaders that it lags behind. For example, if brokers 2 and 3 both lag only behind broker
+// 1, then broker 1 is the likely cause.
 type LostLeaders map[int32]Nodes
 
 // Add records the running followers that have left the ISR of a partition. The argument "adding" lists the replicas that a
@@ -30,9 +31,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns a hint to check the connection to a leader that seems to make its followers lag (see [LostLeaders]). It
-// returns "" if no such leader explains the lag of any of the given brokers. The hint begins with a space, so that it can
-// be appended to other advice.
+// Advice returns a hint for the case that several followers lag behind one and the same leader: check that they can
+// connect to that leader. It returns "" if none of the given brokers is such a follower. The hint begins with a space, so
+// that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

@@ -87,8 +87,9 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 // Blocking returns the followers that seem to be dead but are still in the ISR. One such follower holds up every write
 // with acks=all, such as an offset commit, because the write waits for the whole ISR.
 func (p *Partition) Blocking(e *Evidence) Nodes {
-	// A follower that doesn't respond to coordsvc may still be alive, so also require that it lags on the KRaft metadata
-	// log. While the quorum or ZooKeeper is down, that lag is unknown, so the missing response has to suffice.
+	// A follower that doesn't respond to coordsvc may still be alive. It counts as dead if it is also behind
+	// on the KRaft metadata log. While the quorum or ZooKeeper is down (Frozen), that second sign is
+	// unavailable, so not responding is enough.
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 

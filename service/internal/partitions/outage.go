@@ -69,7 +69,7 @@ type Outage struct {
 }
 
 // Outage collects the nodes that the operator should bring back. The argument lists the nodes that the operator has given
-// up on, which are normally left out.
+// up on with --ignore-broker.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
@@ -108,9 +108,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] also deals with stopped controllers and with brokers that are cut off from the
-// controllers. Callers can then omit their own advice about these nodes. Outside a quorum or ZooKeeper outage, the result
-// is true if a broker is unresponsive, because its restart must wait for all other nodes.
+// CoversAll helps callers avoid giving the same advice twice. It reports whether [Outage.Advice] already says what to do
+// about stopped controllers and about brokers that are cut off from the controllers. Advice lists those steps as
+// preparation for restarting an unresponsive broker.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -147,8 +147,8 @@ func (o Outage) repairs(brokers Nodes) string {
 	return strings.Join(steps, " ")
 }
 
-// Before returns the given advice with the steps that end the outage in front of it. Call this method for any advice that
-// may lead to a broker restart, because a restart is safe only after the outage has ended.
+// Before prefixes the given advice with the steps that end the outage. Use it for any advice that may lead to a broker
+// restart, because a restart is safe only after the outage has ended.
 func (o Outage) Before(advice string) string { return sequence(o.Advice(), "After that,", advice) }
 
 // sequence joins two pieces of advice, of which either may be empty. The linking words, such as "Then", go between them.
@@ -183,9 +183,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether the controller quorum hears from all the given brokers, meaning that they keep up with its
-// metadata log. Callers use it to avoid blaming the network when a broker is missing from Metadata. If that broker keeps
-// up, it has probably just been unfenced, and the other brokers don't know yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. A broker that is
+// missing from Metadata may seem to be cut off from the controllers. But if it keeps up, it has probably just been
+// unfenced, and the other brokers don't know yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

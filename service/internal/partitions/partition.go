@@ -86,8 +86,8 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
 		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. Kafka 2.0 to 2.6 also returns
-		// this error for a dead leader. So look for a second sign that the leader is alive: a Metadata version too new for
-		// those releases, or an in-sync replica that is online.
+		// this error for a dead leader. So trust the error only from a newer broker (Metadata v10 or later), or if an in-sync
+		// replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -103,9 +103,9 @@ func (p *Partition) electable() []int32 {
 	return both(p.Replicas, p.InSync)
 }
 
-// OrderUnknown reports whether the next leader can only be guessed, which is the case with Kafka 0.10 (Metadata v1 and
-// v2). That version elects leaders in assignment order, but its Metadata response doesn't list the replicas in that order
-// (KAFKA-5329). coordsvc uses the order of the ISR instead, which may be wrong if a replica has left and rejoined the ISR.
+// OrderUnknown reports whether coordsvc can only guess the partition's next leader. Kafka 0.10 (Metadata v1 and v2) elects
+// leaders in assignment order, but doesn't reveal that order in Metadata (KAFKA-5329). coordsvc guesses from the ISR,
+// which may be wrong if a replica has left and rejoined it.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
