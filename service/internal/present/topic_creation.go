@@ -17,8 +17,8 @@ func CannotCreate(e *inspect.Explanation) string {
 
 // creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
-	// The topic's state may have been corrected since NoOffsetsTopic was set. For example, some Kafka-compatible servers
-	// hide the topic but turn out to serve groups anyway.
+	// NoOffsetsTopic was set when the topic seemed to be missing, but coordsvc may have learned more since, so check the
+	// state again. For example, some Kafka-compatible servers serve groups although their Metadata omits the topic.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
