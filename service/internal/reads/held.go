@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// A call is the memory record of one RPC or one periodic health check. It covers the call's own Kafka
-// responses, and the results of the shared reads that the call uses. [Memory.BeginCall] creates it. A nil
-// *call is valid, and records nothing.
+// A call tracks the memory that one RPC or one periodic health check is using. It covers the call's own
+// Kafka responses, and the results that the call gets from a [Shared]. [Memory.BeginCall] creates a call. A
+// nil *call is valid, and records nothing.
 type call struct {
 	Account
 	cancel context.CancelFunc
@@ -29,12 +29,14 @@ type (
 	optionalKey struct{}
 )
 
-// BeginCall returns the context for one API call, and the function "end", which must run when the call is over. The call's
-// Kafka requests have a lower priority than coordinator lookups, and their responses count against the memory limit until
-// the call ends. If a response does not fit, the context is canceled, "end" returns a MemoryError, and the caller must
-// discard the call's result. An [Optional] read fails without canceling the call.
+// BeginCall puts one API call under the memory limit. It returns the context for the call's Kafka requests, and a function
+// that must run when the call is over, to release the memory. If the call ran out of memory, that function returns a
+// MemoryError, and the caller must discard the call's result.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
+
+	// Yielding gives the call's Kafka requests a lower priority than coordinator lookups. The context is canceled when a
+	// response would exceed the memory limit, except in an [Optional] read.
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
@@ -62,9 +64,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps the result of a shared read in memory until the API call c ends, and then runs u.leave to release it. The key
-// says what was read, and a new result releases the previous one with the same key. If c is nil or has ended, hold returns
-// false, and the caller must run u.leave itself.
+// hold records that an API call is using the result of a shared read, so that the result stays in memory until the call
+// ends. The key says what was read. If c is nil or has ended, hold returns false, and the caller must release the result
+// with u.leave.
 func (c *call) hold(key any, u use) bool {
 	if c == nil {
 		return false
@@ -74,6 +76,8 @@ func (c *call) hold(key any, u use) bool {
 	if c.held == nil {
 		return false
 	}
+
+	// If the call has read the same data before, release the older result.
 	if previous, ok := c.held[key]; ok {
 		previous.leave()
 	}
@@ -101,7 +105,7 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
 
-	// The call can succeed without an optional or abandoned read, so let it go on.
+	// Don't fail the whole call over a response that is optional or no longer needed.
 	if c == nil || isOptional || isAbandoned {
 		return
 	}
@@ -117,10 +121,12 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// A Need above Max tells the client that a retry is pointless, so don't overstate Need. Include the memory that this
-	// call already holds only if no other call holds any. Competing calls can change the order of this call's reads, and so
-	// how much it holds at once.
+	// A Need above Max tells the client that a retry is pointless, so don't overstate Need. Start with only the bytes that
+	// were just denied.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
+
+	// If no other call holds memory, a retry would need just as much, so add what this call already holds. Competing calls
+	// can change the order of this call's reads, so with competition a retry might hold less at once.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -14,9 +14,9 @@ import (
 // normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]). A list call that is
-	// stuck on a hung broker keeps its earlier results in memory, which can block new reads (see maxLargeResults). So while
-	// a list call holds a large result, urgent calls get the same data through bypass, which has its own reads and limit.
+	// bypass is a second Shared, with its own reads and its own maxLargeResults, for urgent calls such as ok-to-stop. They
+	// use it while a list call (see [ForList]) holds a large result. Without bypass, list calls that are stuck on a hung
+	// broker could use up that limit and block the urgent calls.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -65,13 +65,13 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that a finished read's result stays available for sharing. A call that is busy with other
-	// requests may ask for the data late. The result is still fresh enough for that call if the call is older than the read.
+	// keepFor is the longest time that a finished read's result stays available for sharing. It helps a call that began
+	// before the read, but was busy with other requests and asks for the data late.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults limits how many large copies of the same data, such as one broker's groups, a [Shared] keeps in
-	// memory. Without a limit, copies would pile up in calls that are waiting for a hung broker. At the limit, which drops
-	// to one if memory is tight, new calls wait for a copy to be released. Shared.bypass counts its copies separately.
+	// memory. A call keeps its copy until it ends, so copies would pile up while calls wait for a hung broker. At the limit,
+	// the next read waits until a copy is released.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -89,8 +89,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions), which can hold a large result for a long
-// time. While it does, more urgent calls such as ok-to-stop use a separate read instead of waiting (see Shared.bypass).
+// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions). Such a call can hold a large result for a
+// long time, and a [Shared] delays new reads while too many are held. The mark lets urgent calls, such as ok-to-stop,
+// avoid that delay (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the given
@@ -136,8 +137,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// w is the longest delay within the read itself, such as a wait for memory. Blame that delay only if it explains at
-	// least half of the call's wait.
+	// The shared read may itself have been held up, for example by a lack of memory. If its longest delay (w) explains less
+	// than half of the call's wait, record only the general cause SharedRead.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -151,7 +152,8 @@ func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	// A result that isn't charged any memory has nothing to free, so keep sharing it until [Shared.forget] removes it.
+	// Keep the result while it has users. A result that doesn't count against the memory limit may stay even without users,
+	// until [Shared.forget] removes it.
 	if r.users--; r.users > 0 || r.account.size() == 0 {
 		return
 	}
@@ -188,13 +190,13 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join signs a call up for a shared read of id, and returns that read. The call needs fresh data, so it joins a running or
-// finished read only if the read started after the call began. Otherwise it joins a read that has yet to start, which join
-// schedules if necessary.
+// join returns the shared read from which a call will get the data for id, and counts the call as one of its users. It
+// schedules a new read if no existing one is suitable.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	// The call needs fresh data, so it may share the latest read only if that read started after the call began.
 	if latest := s.latest[id]; latest != nil && latest.requested.After(began) {
 		latest.users++
 		return latest
@@ -237,6 +239,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, slots chan struct{}) {
 			return
 		}
 
+		// Wait until fewer than maxLargeResults large results are in use. If memory is tight, the limit drops to one.
 		slots <- struct{}{}
 		if s.memory.isTight() { // wait until no earlier large result is in use, by briefly taking the second slot too
 			slots <- struct{}{}
