@@ -40,7 +40,8 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns r's advice, adjusted to fit the other reasons in the same report.
+// stepsAmong returns r's advice for a report that has the given reasons. The other reasons can change which --ignore flags
+// the advice offers.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -117,8 +118,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// With several topics, don't claim that all of them have only one replica. t.obstacle describes only the
-	// worst case among them.
+	// The cause "3 topics have only one replica" could be false, because t.obstacle may apply to just one of the topics. So
+	// use the more general wording for several topics.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

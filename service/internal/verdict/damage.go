@@ -15,9 +15,9 @@ type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// internal and user count the stuck partitions of internal topics and of user topics. In a stuck partition, the leader
-	// or an in-sync follower has failed, but Metadata doesn't show the failure yet. While the controller quorum is down,
-	// Metadata won't show the failure at all.
+	// These fields count the stuck partitions, separately for internal topics and user topics. A partition is stuck if its
+	// leader or an in-sync follower has failed, but Metadata doesn't show the failure yet. That lasts at least as long as
+	// the controller quorum is down.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
@@ -52,8 +52,9 @@ func (d *damage) fails() bool {
 // IsOutage reports whether coordsvc knows of a current failure: a partition that doesn't work, or a controller quorum or
 // ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
-	// With a Safe verdict, any failure was ignored or doesn't matter to this check. If the bootstrap addresses lead to
-	// different clusters (Mixed), the facts may describe the wrong cluster.
+	// Report no outage with a Safe verdict, because any failure was then ignored or doesn't matter to this
+	// check. Also report none if the bootstrap addresses lead to different clusters (Mixed), because the facts
+	// may describe the wrong cluster.
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
 	}

@@ -119,14 +119,14 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether the given broker holds up a reassignment to it, because it is known not to be running. Only
-// the health check is-whole treats that as a problem, and only for brokers that are not in --ignore-broker.
+// blocksMove reports whether to treat a reassignment to the given broker as stuck, because the broker is known not to be
+// running. The result can be true only for the is-whole command, and is false for a broker in --ignore-broker.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether to treat the node's replica of partition p as lost for good. Listing the node in --ignore-broker
-// is necessary but not enough, because a replica that still works is not lost.
+// isGone reports whether to treat the node's replica of partition p as lost for good. That is the case if the replica
+// isn't working, and the operator has given up on the node with --ignore-broker.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves

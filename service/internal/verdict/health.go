@@ -47,8 +47,8 @@ func (s *Stop) failedDisksOf(p *placement) []int32 {
 		return p.OnFailedDisk
 	}
 
-	// A failed disk is no reason to keep its own broker running, because the repair requires a stop anyway. So leave out the
-	// stopping brokers, as well as the ignored ones.
+	// Don't report a failed disk on a stopping broker, because the repair requires stopping that broker anyway. Don't report
+	// one on an ignored broker either.
 	return filter(s.remaining(p.OnFailedDisk), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 

@@ -56,22 +56,23 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether p has no leader and the is-whole command must count that as a problem. The partition is
-// excused if --ignore-broker covers all of its replicas (see [Stop.isGone]). For ok-to-stop, the result is always false.
+// awaitsLeader reports whether the is-whole command should complain that p has no leader. There is no complaint if the
+// operator has given up on all of p's replicas with --ignore-broker (see [Stop.isGone]). For ok-to-stop, the result is
+// always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable handles a leaderless partition that only brokers in --ignore-broker can bring back (see
-// [Stop.awaitsLeader]). It adds these brokers to s.indispensable, so that the advice says to start them despite the flag.
+// noteIndispensable overrides --ignore-broker when a partition can't get a leader without the ignored brokers (see
+// [Stop.awaitsLeader]). It adds these brokers to s.indispensable, so that the advice still says to start them.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
 	}
 }
 
-// abandoned returns the brokers that the operator has given up on with --ignore-broker, so the advice must not say to
-// start them. A broker is left out if some partition needs it to get a leader again.
+// abandoned returns the brokers that the advice must not tell the operator to start. These are the brokers in
+// --ignore-broker, minus any that a partition needs to get a leader again (s.indispensable).
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

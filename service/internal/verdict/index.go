@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics is a shortcut for stopping a single broker, and does nothing unless [Judge.IndexByBroker] has been
-// called. That method counts the topics that can safely lose any one broker. addResilientTopics adds those counts to
-// s.Topics, so that the partitions need not be checked one by one.
+// addResilientTopics is a shortcut for stopping a single broker. Resilient topics can safely lose any one broker, so it
+// adds their precomputed totals to s.Topics instead of checking them one by one. It does nothing unless
+// [Judge.IndexByBroker] has been called.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -121,11 +121,12 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the user topics that the verdict still has to check, each with a slice of its partitions. For
-// ok-to-stop, these are the topics on a stopping broker that [Stop.addResilientTopics] has not already counted. The slice
-// is valid only until the next iteration, and may also include partitions on other brokers.
+// concernedTopics yields the user topics that the verdict must look at one by one, each with the positions of the
+// partitions to check. The slice of positions is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
+
+	// The index omits the topics that can safely lose any one broker, because [Stop.addResilientTopics] counts those.
 	if s.usesIndex() {
 		return topicsAt(topics, s.byBroker[s.Brokers[0]])
 	}
@@ -138,6 +139,7 @@ func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 				continue
 			}
 
+			// Yield all partitions of the topic, even those that have no replica on a stopping broker.
 			all = all[:0]
 			for p := range topic.Len() {
 				all = append(all, position{int32(t), int32(p)})

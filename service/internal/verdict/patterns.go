@@ -33,14 +33,14 @@ const maxMatcherNames = 64
 // one by one would be too slow. A call may have 256 patterns, and a pattern such as *aaab* takes len(pattern) * len(name)
 // steps for each name.
 type matcher struct {
-	// having['x'][n] is the set of topic names that have an x at position n, and likewise for other characters.
-	// having['?'][n] is the set of names that have any character at position n.
+	// having indexes the topic names by character and position. For example, having['x'][2] is the set of names whose third
+	// character is x. The wildcard ? fits any character, so having['?'][2] is the set of names that have a third character.
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space in which [matcher.match] tracks the names that still fit the pattern. A star can stand for
-	// any number of characters, so there is one set for each total. After reading "a*c", matching[0] holds the names that
-	// begin like "ac", matching[1] like "a?c", and matching[2] like "a??c".
+	// matching is scratch space in which [matcher.match] tracks the names that still fit the pattern. The index is the
+	// number of characters that the stars so far stand for. After reading "a*c", matching[0] holds the names that begin like
+	// "ac", matching[1] like "a?c", and matching[2] like "a??c".
 	matching []nameSet
 }
 
@@ -106,8 +106,9 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch handles a "*" in the pattern. matching[n] holds the names that still fit if the stars so far stand for n
-// characters. The new star can add any number of characters, so each name is copied to all higher indexes.
+// stretch updates matcher.matching for a "*" in the pattern. A star can skip any number of characters, and
+// the index counts the characters skipped so far. So a name in matching[1], for example, is added to
+// matching[2], matching[3] and so on.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -116,11 +117,13 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow handles a pattern character other than "*". It keeps only the names in matching whose next character fits, and
-// reports whether any name is left. having[n] holds the names that fit if the earlier stars stand for n characters. For
-// the "c" in "a*c", having[2] holds the names that begin like "???c".
+// narrow updates matcher.matching for a pattern character other than "*". It removes the names whose next character
+// doesn't fit, and reports whether any name is left.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
+
+	// If the stars so far stand for n characters, the pattern character must appear n places further to the right. having[n]
+	// holds the names that have the character in that place.
 	for n, names := range having[:len(matching)] {
 		matching[n] &= names
 		remaining |= matching[n]

@@ -42,15 +42,16 @@ func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
 
-	// Kafka can't move leaders off a broker while the quorum is down, so --ignore-quorum can't permit stopping a broker
-	// then. The flag still works for dedicated controllers, which host no partitions.
+	// Kafka needs the quorum to move leaders off a stopping broker. So if the quorum is already down, --ignore-quorum
+	// applies only to stopping dedicated controllers, which host no partitions.
 	return !isDown || !s.readsTopics()
 }
 
 // lostMajority returns a reason if the quorum still has a leader but has already lost its majority. Kafka then can't move
 // partition leaders, so even --ignore-quorum doesn't allow a broker to stop. Call lostMajority only if that flag is set.
 func (s *Stop) lostMajority() *Reason {
-	// skipsQuorum is true if the quorum works, and also if only dedicated controllers stop, since they host no partitions.
+	// There is nothing to report if --ignore-quorum takes effect, as it does while the quorum works. Without a list of
+	// voters, coordsvc can't tell whether the majority is lost.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}

@@ -188,8 +188,8 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the main Reason for the verdict, which the summary names in its headline. It is the most urgent of the
-// reasons that [Report.leading] returns.
+// lead picks the one problem that the summary names in its headline. If several problems are candidates (see
+// [Report.leading]), it picks the one that the operator must deal with first.
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }

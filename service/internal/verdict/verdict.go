@@ -52,8 +52,9 @@ type Verdict int
 const (
 	// Safe means that no rule has found a problem.
 	Safe Verdict = iota + 1
-	// Wait means that the cluster has a problem, such as lagging replicas, but coordsvc has found nothing that stopping the
-	// nodes would definitely break. For is-whole, Wait means that the cluster is not healthy.
+	// Wait means that the cluster has a problem, such as lagging replicas, that should be resolved before the
+	// nodes stop. Unlike NotSafe, it doesn't claim that the stop would break anything. For is-whole, Wait
+	// means that the cluster is not healthy.
 	Wait
 	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
@@ -77,8 +78,8 @@ type Reason struct {
 	// verdict Unknown can be either, so the rule that creates it must decide. For all other verdicts, [Reason.complete] sets
 	// isFault to true.
 	isFault bool
-	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
-	// so, the gap need not be shown separately. This field may be nil.
+	// covers is an optional filter for the facts that coordsvc could not check. It returns true if Reason.action already
+	// says what to do about the given fact, so that a client need not show that fact separately.
 	covers func(inspect.Gap) bool
 	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
@@ -131,8 +132,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists all the facts that coordsvc could not check. NotChecked is the subset that the message mentions as a
-	// caveat. Those facts could hide a problem, but coordsvc gives its verdict without them.
+	// Gaps lists all the facts that coordsvc could not check. NotChecked is the subset that could hide a problem but doesn't
+	// prevent a verdict. Message mentions that subset as a caveat.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
