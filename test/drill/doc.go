@@ -10,10 +10,9 @@
 // clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
 // can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Some states have a transient fault, such as a quick restart of a broker. Whether that fault exposes a wrong answer
-// depends on timing, so REPEATS sets how many times the drill injects it. Repetitions that could not have caught a wrong
-// answer don't count. For example, "make drill SEEDS=24 REPEATS=20" restarts a broker at least 20 times. These seeds have
-// a transient fault, by Kafka version:
+// Some states have a transient fault, such as a quick restart of a broker. Such a fault exposes a wrong answer only with
+// the right timing, so REPEATS sets how many well-timed repetitions the drill needs. For example, "make drill SEEDS=24
+// REPEATS=20" runs seed 24, and restarts a broker at least 20 times. These seeds have a transient fault, by Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -36,18 +35,19 @@
 //   - Two seeds leave Kafka healthy. They either create and reassign topics, or disturb coordsvc's connections with a
 //     slow link, lost or late responses, resets or silent drops.
 //
-// Six out of sixty seeds get a transient fault instead: a broker is killed and restarted at once, or paused until its
-// session expires. The drill then keeps one of that broker's replicas out of sync for a while, and polls ok-to-stop and
-// is-whole throughout. To expose answers from an outdated ISR, proxies also stall a few extra calls from before the fault
-// until the broker is back.
+// Six out of sixty seeds replace the scenario above with a transient fault: a broker is killed and restarted at once, or
+// paused until its session expires. The drill keeps one of that broker's replicas out of sync for a while, and polls
+// ok-to-stop and is-whole throughout. It also starts a few extra calls before the fault, and stalls them until the broker
+// is back. Those calls show whether coordsvc answers from an outdated ISR.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
 // healthy, such as a slow link, the limit is one minute.
 //
 // # Wrong answers
 //
-// The witness probes the cluster before and after the drill asks coordsvc. If both probes agree, a single answer that
-// breaks one of these rules fails the drill:
+// coordsvc's answers can be judged only if the cluster doesn't change meanwhile. So the drill's own Kafka
+// client tests the cluster before and after the queries. If the results are the same, any answer that breaks
+// one of these rules fails the drill:
 //
 //   - A coordinator must lead the key's partition, or the lookup must have a warning.
 //   - If coordsvc calls the cluster healthy, every broker must be up, every replica in sync, and every write must work.
@@ -60,12 +60,12 @@
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name coordsvc's own problem, such as a slow
 //     link. A single cut connection doesn't justify such an answer, because coordsvc must retry the request.
 //
-// A transient fault hits one of three brokers. During the fault, the drill keeps reading one partition's ISR from the two
-// other brokers, and asks ok-to-stop about that partition's leader. SAFE and "healthy" are wrong answers while these two
-// brokers agree that only the leader is in sync. The first second of that state is exempt, because the ISR may shrink
-// while coordsvc's answer is on its way.
+// A transient fault hits the follower of a partition with two replicas, so the ISR shrinks to just the
+// leader. It is then wrong to answer SAFE for that leader, or to call the cluster healthy. The ISR counts as
+// shrunk while both unaffected brokers report it that way. coordsvc gets a grace period of one second,
+// because the ISR may shrink while an answer is on its way.
 //
 // With unlucky timing, a transient fault tests nothing. So a repetition counts toward REPEATS only if both of these hold:
 //   - The polled commands answered SAFE or "healthy" before the fault, and again after the repair.
-//   - The calls that the drill stalled on purpose all ended after that first second, while only the leader was in sync.
+//   - Each stalled call ended when those answers would have been wrong: the ISR had been shrunk for more than a second.
 package drill
