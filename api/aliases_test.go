@@ -22,8 +22,8 @@ const aliasesFile = "gen/coordsvc/v1/aliases.go"
 
 var update = flag.Bool("update", false, "write "+aliasesFile)
 
-// api/gen/coordsvc/v1 must have an alias for every exported name of api/coordsvcv1, and -update regenerates the aliases.
-// This file imports neither package, because code that uses a new name doesn't compile until the update has run.
+// Every exported name in api/coordsvcv1 needs an alias in the package api/gen/coordsvc/v1. With -update, this test
+// generates those aliases. It must compile even while the aliases are out of date, so don't import either package here.
 func TestAliasesMatchGeneratedCode(t *testing.T) {
 	text := aliases(t)
 	if *update {
