@@ -36,9 +36,8 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// A metrics scrape assumes that ACLs may hide topics, because checking with DescribeAcls could make the
-// broker log a denial. A ListBrokers call right afterward must not reuse that assumption. The call must find
-// out that Kafka has no authorizer.
+// On a cluster without an authorizer, ListBrokers must not advise the user to grant an ACL. That must hold even right
+// after a metrics scrape, which assumes that ACLs may be hiding topics.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
@@ -50,6 +49,8 @@ func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 			stub.Disconnect()
 		}
 		time.Sleep(time.Minute)
+
+		// A scrape doesn't check for an authorizer, because DescribeAcls could make the broker log a denial.
 		n.get(t, i.admin+"/metrics")
 		time.Sleep(100 * time.Millisecond)
 		status, body := n.get(t, i.rest+"/v1/brokers?omitHealth=true")

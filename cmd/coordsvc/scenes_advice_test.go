@@ -76,8 +76,8 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 
 		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
 		for _, reason := range answer.GetReasons() {
-			// A flag must remove each problem for which it was suggested. --ignore-broker must also remove every problem that
-			// lists brokers.
+			// If a reason's advice suggested the flag, the rerun must no longer report that reason. With --ignore-broker, the
+			// same goes for every reason that has a list of brokers.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
 			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)

@@ -303,9 +303,9 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether the row's verdict can't be compared with ListPartitions. ListPartitions has one
-// ok-to-stop verdict for each running broker. So it has no verdict for a rack, and none for broker 4, which Metadata
-// doesn't list.
+// hasNoPerBrokerVerdict reports whether a test case asks about something for which ListPartitions gives no ok-to-stop
+// verdict. ListPartitions judges only single brokers that appear in Metadata. That rules out whole racks, and broker 4 of
+// the scene "no-listener", which is missing from Metadata.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene modifies a simulated cluster so that only one broker, or one kind of request, reveals a problem. This
-// lets TestSweep notice when coordsvc ignores a failed request. If every broker revealed the problem, the other responses
-// would still lead coordsvc to the right verdict.
+// An unevenScene is a simulated cluster in which only one broker, or one kind of request, reveals a problem. If coordsvc
+// ignores the failure of that one request, it misses the problem, and TestSweep catches the wrong verdict.
 type unevenScene struct {
 	base      string
 	changes   changes
@@ -25,6 +24,8 @@ type unevenScene struct {
 
 type changes []func(node int32, resp kafkawire.Response)
 
+// unevenScenes holds each [unevenScene] by name. Add one whenever you teach coordsvc to detect a problem that may be
+// visible on only one broker.
 var unevenScenes = map[string]unevenScene{
 	"one-resized":        {base: "staging", changes: changes{resizeSharesOfThree}, verdict: "NOT_SAFE PARTITIONS_CHANGED"},
 	"one-stricter":       {base: "staging", changes: changes{raiseDefaultOfThree}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},

@@ -16,9 +16,9 @@ import (
 // TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
 // that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
 //
-// To reproduce a failure, add it to TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. Run that test with
-// -count, because coordsvc chooses brokers at random. If you teach coordsvc to detect a problem that may be visible on
-// only one broker, add a cluster with that problem to unevenScenes in sweep_scenes_test.go.
+// To reproduce a failure, copy the scene, command and fault from its message into a new case of
+// TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. Run that test repeatedly with -count, because coordsvc
+// chooses brokers at random.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
@@ -55,9 +55,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. playService waits this long even without a fault, so the
-// value must exceed the time that the commands need. Its runs must take equally long to be comparable, because coordsvc
-// reports problems such as a wrong address only after a while.
+// faultDuration is how long [playService] keeps a fault active. It must be longer than the commands take, so that runs
+// with and without a fault last equally long. Otherwise their results could differ, because coordsvc reports problems such
+// as a wrong address only after a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -111,8 +111,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets randomly chooses the targets for TestSweep, and how often to run each one. The length of a target's slice is
-// its number of runs. The elements are random, and only the first is used, as the seed for choosing the faults.
+// drawTargets randomly chooses the targets for TestSweep. A target can be chosen several times, and its slice has one
+// element for each run.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -127,6 +127,8 @@ func drawTargets() map[sweepTarget][]int {
 			commands := append(commandsIn(target.scene), okToStopCommandFor(target.scene), "is-whole --strict") // favor ok-to-stop and is-whole, which send the most requests
 			target.command = commands[random.IntN(len(commands))]
 		}
+
+		// TestSweep uses the target's first number as the seed for choosing faults. Later numbers only count the runs.
 		draws[target] = append(draws[target], random.Int())
 	}
 

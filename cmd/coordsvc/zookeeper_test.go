@@ -12,8 +12,7 @@ import (
 )
 
 // While ZooKeeper is down, each request for topic configs blocks a broker thread. So "coordsvc is-whole" must not send
-// that request a second time. Real Kafka closes the connection after ten minutes without responding, and the stub broker
-// does so after a second.
+// that request again, even if the broker closes the connection.
 func TestHealthCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
@@ -40,6 +39,8 @@ func TestHealthCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.
 				return
 			}
 			held.Add(1)
+
+			// Close the connection instead of responding. Real Kafka does the same, but only after ten minutes.
 			kafkatest.After(time.Second, kafkatest.Hangup)(r)
 		})
 
