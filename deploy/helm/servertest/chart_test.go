@@ -490,9 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// The test reports the number of refused evictions but doesn't check it, because it is often 0. When two
-		// evictions conflict, the API server itself retries after half a second. By then, the replacement for
-		// the first Pod may be ready.
+		// Don't require any refused evictions, because often there are none. The API server itself retries a
+		// conflicting eviction after half a second. By then the first evicted Pod may have a ready replacement,
+		// so the budget allows the eviction.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
