@@ -199,9 +199,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must render valid configs, both handwritten ones with unusual values and generated ones with
-// many settings. To generate a config, the test adds non-secret settings to an entry of [bases], and keeps
-// each one that leaves the config valid.
+// If coordsvc accepts a config without inline secrets, the chart must accept that config too. The test tries handwritten
+// configs with unusual values, and generated configs with many settings.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
@@ -212,6 +211,8 @@ func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 		// A cluster under "clusters" ignores the shared settings under "kafka" that don't apply to it.
 		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
 	}
+
+	// Extend each base config with every non-secret setting that coordsvc accepts in it.
 	for _, settings := range bases {
 		for _, s := range tableSettings() {
 			more := with(t, settings, s.Path, validValue(s))

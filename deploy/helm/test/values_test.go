@@ -59,8 +59,9 @@ func TestHelmChartDoesNotSilentlyIgnoreBooleanOrNumericValues(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// Helm may reject the value, but the error must name its path: a.b, or a/b in a schema error. For x.enabled,
-				// naming x is enough, because enabling x can cause an error about another value that x needs.
+				// The test also passes if Helm fails with an error that names the changed value. Schema errors write the path with
+				// slashes instead of dots. For a switch such as x.enabled, the error need only name x, because it may be about
+				// another value that x requires.
 				group := strings.TrimSuffix(path, ".enabled")
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
