@@ -173,9 +173,9 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 	require.ErrorContains(t, readClientFile(t, "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=ssl\nssl.ca.location="+dir), "/00000008.0: is larger than 8 MiB together")
 }
 
-// requireLinearTime checks that reading one large file, settings(n), takes about as much CPU time as reading the same amount
-// of text from 32 small files. That holds for a linear parser however busy the machine is, while a quadratic parser needs up
-// to 32 times as long for the large file. requireLinearTime returns the error from reading the large file.
+// requireLinearTime checks that parsing takes linear time, by comparing the CPU time for one large file with that for 32
+// small files of the same total size. Unlike a fixed time limit, this also works on a busy machine. The callback generates
+// a file's text for a given size. requireLinearTime returns the error from parsing the large file.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (
@@ -195,6 +195,8 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 			took, _ := timeReading(t, piece)
 			small += took
 		}
+
+		// A quadratic parser would need up to 32 times as long for the large file.
 		if large <= tolerance*small {
 			return err
 		}
