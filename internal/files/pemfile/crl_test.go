@@ -185,13 +185,14 @@ func revocationCases() map[string]revocationCase {
 		"base and delta":             {lists: plainAnd(delta, newer)},
 		"revoked in the delta":       {lists: plainAnd(delta, newer, revokes), want: revoked},
 
-		// OpenSSL accepts the broker's certificate in these cases, although the certificate is or may be revoked.
+		// coordsvc is stricter than OpenSSL in the next four cases. It rejects a certificate that is or may be revoked,
+		// whereas OpenSSL accepts the certificate.
 		"damaged scope":           {lists: one(withExtension(asn1.ObjectIdentifier{2, 5, 29, 28}, true, null)), want: "damaged"},
 		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
-		// The certificate names a CRL distribution point that covers only some revocation reasons, but the CRL itself has no
-		// such restriction. coordsvc accepts the certificate, whereas OpenSSL rejects it.
+		// Here coordsvc is more lenient than OpenSSL. The certificate's distribution point is limited to some revocation
+		// reasons, and OpenSSL rejects the certificate. coordsvc accepts it, because the given CRL covers all reasons.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }
