@@ -152,8 +152,9 @@ func newPlan(seed uint64) *plan {
 	return p
 }
 
-// authorizers chooses which brokers run without an authorizer, which lets the Finder share results among the keys of a
-// partition. Pass a separate random source, so that the choices made here don't affect the rest of the plan.
+// authorizers chooses which brokers run without an authorizer. Such a broker allows every key, so the Finder may reuse one
+// key's result for other keys in the same partition. Pass a separate random source, so that the choices made here don't
+// affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
 	if p.malformed || odds(r, 0.4) {
 		return
@@ -163,8 +164,8 @@ func (p *plan) authorizers(r *rand.Rand) {
 		b.open = all || odds(r, 0.5)
 	}
 
-	// To share results, the Finder must compute each key's partition. Sometimes mislead it, with a hash function other than
-	// Java's or with extra partitions in Metadata.
+	// The Finder computes which keys are in the same partition, to reuse one result for all of them. Some runs make that
+	// computation wrong, by using a hash function other than Java's or by listing extra partitions in Metadata.
 	p.truth.java = odds(r, 0.8)
 	if odds(r, 0.2) {
 		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)
