@@ -66,9 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// To save allocations, the decoder allocates spare elements for later slices, but only in a large message. For example,
-// after 400 decoded elements it allocates 100 more, so a slice of one leaves 99 spare. It allocates fewer if the rest of
-// the message is too short to fill them.
+// To save allocations in a large message, the decoder allocates room for later slices in advance. Each allocation is a
+// quarter of the elements decoded so far, but no more than the rest of the message can fill. So after 400 elements, it
+// allocates 100, and a slice with one element leaves 99 free.
 func TestDecoderLimitsPreallocationByElementsDecodedAndBytesRemaining(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},
