@@ -14,12 +14,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver replaces the pool's DNS resolver with lookup. A real dialer resolves host names too, so a dial to
-// "kafka:9092" also calls lookup, to incur the same delay. That dial then connects to 10.0.0.1, whatever lookup returns.
+// withResolver lets a test simulate DNS, including its delays, with the function lookup. The pool calls lookup to resolve
+// host names. The fake dialer sends "kafka:9092" to the fixed address 10.0.0.1.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
 			if addr == "kafka:9092" {
+				// A real dialer would resolve the host name here, so incur the same delay.
 				lookup(ctx)
 				addr = "10.0.0.1:9092"
 			}

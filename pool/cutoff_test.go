@@ -43,9 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// The bootstrap address leads to broker 1. After broker 3 stops, the pool still has an old Metadata response
-// from that address, which lists broker 3. The pool must not take this outdated list as proof that broker 1
-// is cut off from the cluster.
+// The bootstrap address leads to broker 1, but for all the pool knows, it could lead to broker 3. When broker 3 stops, the
+// other brokers no longer list it, so the address can look cut off from the cluster. Once the pool has had time to fetch
+// new Metadata, it must not report the address as cut off.
 func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

@@ -227,7 +227,9 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
 
-				// With a OneHandler context, the pool refuses the request as long as ZooKeeper seems to be down.
+				// The response above had no configs, so the pool still assumes that the request on the dropped
+				// connection is blocking a broker thread. A [OneHandler] context must not risk blocking a second
+				// thread, so the pool refuses its request.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))

@@ -206,9 +206,9 @@ func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t 
 	})
 }
 
-// One response from another cluster doesn't prove that a bootstrap address has moved, even if the check before it timed
-// out. Here address "a" really has moved, but "b" still reaches the pool's own cluster on every third connection. The pool
-// reports a move only if no address still leads to its own cluster, so it must report no problem.
+// The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster. Here "a" has
+// moved, but "b" is only flaky: it times out, reaches the other cluster once, and then works again. Those two failures
+// must not count as a move of "b", so the pool must report no problem.
 func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
@@ -311,8 +311,9 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on such a connection fetches
-		// the current broker list, so the test could pass even if the pool had stored the stale list.
+		// Below, address "a" starts to return a stale broker list, which the pool must ignore. First let the pool close its
+		// initial connections to the bootstrap addresses. Otherwise their pings would fetch the correct list, and could hide
+		// that the pool had stored the stale one.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
