@@ -82,8 +82,9 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The call in the goroutine is waiting for its slow response (node 7), but would also accept the response to the
-				// next request. Delay that next response by 1 ms, so that it can't overtake the slow one.
+				// The call in the goroutine must get the slow response, which the test has marked with node id 7. That call would
+				// also accept the second response, which follows as soon as the connection is free. Delay the second response by 1
+				// ms, so that the slow one is delivered first.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

@@ -63,9 +63,9 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// Skip this case, because it can't finish within the call's 5 s. The Finder retries failing keys in smaller batches,
-			// one batch at a time: here, 8 batches of 8 keys. The test makes every eighth key bad, so each of those batches
-			// would have to time out.
+			// Skip this case, because it would outlast the call's 5 s. The Finder splits a failing request into smaller batches,
+			// and retries them one at a time. With this many bad keys, each of those batches would contain one, and would have
+			// to time out.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -204,8 +204,8 @@ func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testi
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// If quick is 1, the third request gets a prompt response, which misleads the Finder into keeping its
-							// timeout short.
+							// When quick is 1, one prompt response follows the two closed connections. The Finder then assumes that the
+							// brokers are fast, and keeps a timeout that is too short for the slow responses that come next.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:
@@ -239,9 +239,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	}
 }
 
-// After two failed requests, the Finder suspects a bad key, and normally retries with a timeout of only 0.25 s. Here the
-// first failure was a slow response, which shows that brokers need longer. So the Finder must wait for the equally slow
-// third broker, and send no fourth request.
+// After two failed requests, the Finder normally retries with a timeout of only 0.25 s. Here the first broker takes 1.5 s
+// to send an invalid response, which warns the Finder that brokers are slow. The second stays silent. The third needs 1.5
+// s for a valid response, and the Finder must wait for it without sending a fourth request.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

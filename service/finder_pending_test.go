@@ -83,8 +83,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		check()
 		check()
 
-		// Run check once more after a call that is so slow that the Finder sends its keys twice. Resending must not leave the
-		// count of pending keys too high, or the Finder would seem busy and delay batches needlessly.
+		// Make one call so slow that the Finder sends its keys twice, and then repeat the check. If resending left the count
+		// of pending keys too high, the Finder would seem busy and delay batches needlessly.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)

@@ -124,13 +124,13 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 	}
 }
 
-// One of three brokers takes 100 ms per key, so the Finder must give that broker fewer keys than the others. An even split
-// would put up to 9 keys on each of the 12 connections, and a call would take over 900 ms.
+// Old Kafka needs one request per key, and here one of three brokers takes 100 ms per request. A call for 100 keys stays
+// fast only if the Finder gives that broker less than an even share.
 func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is how long a call should take: one round trip, plus the slow broker's time for 4 keys. The Finder should
-		// give that broker only 4 keys per connection, which is its minimum batch.
+		// usualTime is how long a call should take if each connection to the slow broker gets 4 keys, the Finder's minimum
+		// batch size. An even split of 100 keys over the 12 connections would take over 900 ms.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 

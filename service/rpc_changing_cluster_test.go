@@ -279,8 +279,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// This subtest may be delaying the brokers' Metadata responses, and broker 2 may be the only one that has
-					// responded. If the change then breaks broker 2, the call has no broker left to read from, and may fail.
+					// While Metadata responses are stalled, broker 2 can be the only broker that has answered. If the test then
+					// breaks broker 2, the call has no broker left to read from, so an error is acceptable.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

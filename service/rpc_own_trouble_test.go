@@ -20,7 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// In these tests Kafka is healthy, and only the connection between coordsvc and Kafka has a problem.
+// Most of these tests check that coordsvc doesn't blame a healthy Kafka cluster when its own connection or login fails.
 
 // outageClaim matches the phrases that blame Kafka for an outage. coordsvc may use them only if it has evidence.
 const outageClaim = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum is not responding|is not healthy`

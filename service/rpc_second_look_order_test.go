@@ -14,14 +14,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with a broker 4 that has nothing to do with stopping broker 1: its only topic
-// is shared with broker 3. A call reads the cluster a second time to confirm its verdict. The given function sets the
-// response delays for that second read.
+// newClusterWithBystander returns a cluster in which broker 4 is irrelevant to stopping broker 1, because the two share no
+// partition. coordsvc reads the cluster twice, the second time to confirm a SAFE verdict. The given function sets the
+// brokers' response delays for the second read.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
 
-	// Stretch the first read to one second, and switch to the test's own delays just before that read ends.
+	// The given delays must affect only coordsvc's second read of the cluster. So make the first read last one second, and
+	// install the delays just before that second is over.
 	c.slowDown("ListGroups", time.Second)
 	time.AfterFunc(changeAfter, func() { c.setDelay(delay) })
 

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// suggestion explains a key that doesn't exist, and returns the similar key that coordsvc suggests ("Did you mean"). The
-// caller may see only the keys with the given prefix.
+// suggestion returns the key that coordsvc offers ("Did you mean") when it is asked to explain a key that doesn't exist.
+// The request comes from a user who may see only the keys with the given prefix.
 func suggestion(ctx context.Context, t *testing.T, s *CoordinatorService, prefix, key string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

@@ -141,8 +141,9 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
 
-			// Only the broker whose lookup was dropped omits the topic. Brokers learn of a new topic at different times, so the
-			// other brokers' Metadata doesn't prove that this broker has stopped waiting for ZooKeeper.
+			// Hide __transaction_state only on the broker that never answered the lookup. The other brokers show the topic, but
+			// coordsvc must not conclude from this that the wait for ZooKeeper is over. Brokers learn of a new topic at
+			// different times.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
