@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// storedTopicsNotIn returns the topics that are on a broker's disk but not in Metadata, and caches its result. The topic
-// "salaries" is on disk throughout, but only the older Metadata lists it, as if an ACL had then hidden it. A call with the
-// newer Metadata must report "salaries", instead of reusing the cached empty result.
+// storedTopicsNotIn finds the topics that are on a broker's disk but missing from Metadata. The first call finds none, and
+// that result is cached. Then "salaries" disappears from Metadata, and a call with the newer Metadata must report that
+// topic despite the cache.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

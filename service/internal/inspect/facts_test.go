@@ -257,11 +257,12 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// coordsvc reads the default min.insync.replicas from all 30 brokers in parallel, which is fast enough. If access to the
-// broker configs is denied, it falls back to a topic's configs. With ZooKeeper, that fallback queries one broker at a
-// time, so it times out, and the default must be reported as unchecked.
+// If reading the default min.insync.replicas times out, coordsvc must report the default as not checked. The test provokes
+// the timeout by denying access to the configs of 30 slow brokers. That forces coordsvc to fall back to a topic's configs,
+// which it reads from one broker at a time in a ZooKeeper cluster.
 func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
+		// With access to the broker configs, coordsvc asks all brokers in parallel, which is fast enough.
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {

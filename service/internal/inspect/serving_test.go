@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Broker 2 refuses a key of a partition that it should lead, and names broker 3 as the coordinator. If broker 2's own
-// Metadata shows a new leader, coordsvc must report the partition as not checked. Otherwise the refusal only means that
-// broker 2 hashed the key to another partition, so the partition must count as healthy.
+// Broker 2 should lead a partition, but answers NOT_COORDINATOR for it and names broker 3 instead. If broker 2's own
+// Metadata shows a new leader, the partition must be reported as not checked. If broker 2 is still the leader, coordsvc
+// must assume a wrong partition count, and report the partition as healthy.
 func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
