@@ -35,9 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// A MemoryError is permanent if Need > Max, which tells the caller not to retry. Here the limit is 80 bytes, and the call
-// already holds 10. Asking for 75 more fails permanently if the call is alone, but only temporarily if it competes with
-// others for memory. Asking for 81 fails permanently even with competition.
+// With a limit of 80 bytes, a call that holds 10 asks for more. If the call is alone, asking for 75 fails permanently
+// (Need > Max), because a retry would again need 85. Competing calls can affect how much the call holds at once, so with
+// competition only the new bytes count. Then 75 is worth a retry, but 81 is not.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
