@@ -42,7 +42,8 @@ func attack(address string, settings ...http2.Setting) (*attacker, error) {
 	return a, a.WriteSettings(settings...)
 }
 
-// open starts a FindCoordinators call on a new stream. Afterward, the id of that stream is a.stream-2.
+// open starts a FindCoordinators call on a new stream. The stream gets the id in a.stream, which then advances by 2,
+// because an HTTP/2 client uses only odd ids.
 func (a *attacker) open(endHeaders bool, more ...hpack.HeaderField) error {
 	a.headers.Reset()
 	for _, f := range append([]hpack.HeaderField{

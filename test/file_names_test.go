@@ -18,8 +18,8 @@ var (
 	fenced    = regexp.MustCompile("(?s)```.*?```")
 	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches a path or a glob pattern with the extension of a Go file. The optional ".dev" keeps the start of
-	// the host name pkg.go.dev from being mistaken for a file name.
+	// goFileName matches a path or a glob pattern with the extension of a Go file. It also matches all of the host name
+	// pkg.go.dev, so that the test can recognize that match by its ending and skip it.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 

@@ -28,8 +28,8 @@ const (
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
 	timerOnPage    = 600 * time.Second
-	// probePatience is how long a test waits for an event. After timerOnPage, the probe's script stops waiting for a healthy
-	// cluster and can pass anyway. probePatience is shorter, so that a test can't mistake that for success.
+	// probePatience is how long a test waits for an event. It must be shorter than timerOnPage. Otherwise a test could
+	// succeed only because the script has given up waiting for a healthy cluster.
 	probePatience = 3 * time.Minute
 )
 

@@ -155,8 +155,9 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// Run this subtest only from Kafka 0.11 on, where TRANSACTION lookups are expected to return no error. With older
-		// brokers, coordsvc can't tell whether an internal topic is missing or hidden by ACLs.
+		// Skip this subtest before Kafka 0.11, because coordsvc then can't tell whether an internal topic is missing or hidden
+		// by ACLs. Transactions also arrived in 0.11, so an empty r.transaction (no lookup error expected) serves as the
+		// version check.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}

@@ -78,8 +78,8 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	defer o.mu.Unlock()
 	o.polls++
 
-	// Polling doesn't show exactly when a coordinator changed. Any live broker could have learned of the change right after
-	// its last poll, so date the change back to the oldest of those polls.
+	// If this response shows a new coordinator, another broker may have been naming that coordinator ever since it was last
+	// polled. So date the change back to the last poll of the broker that has gone unpolled the longest.
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {

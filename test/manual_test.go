@@ -18,7 +18,7 @@ const repairsPage = "../docs/repairs.md"
 
 // A step is one numbered step of a procedure in docs/repairs.md.
 type step struct {
-	// text is the step's first paragraph, and commands is its shell block, if it has one.
+	// text is the step's first line, and commands is its shell block, if it has one.
 	text, commands string
 }
 

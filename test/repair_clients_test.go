@@ -77,7 +77,8 @@ const (
 )
 
 // A consumer reads a topic with one partition. On its first start, it reads from the first record. After a restart, it
-// uses Kafka's default auto.offset.reset=latest, so it skips records if its offset was lost.
+// resumes at its stored offset. If that offset is lost or out of range, it skips to the end of the log, as with Kafka's
+// default auto.offset.reset=latest.
 type consumer struct {
 	clientLoop
 

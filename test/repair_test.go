@@ -141,7 +141,8 @@ type incident struct {
 	// lateGroup is a group that starts only after staleBroker has stopped. Its offsets go to the first partition of
 	// __consumer_offsets.
 	lateGroup string
-	// furthest has the highest offset that a consumer of each topic had stored before the damage.
+	// furthest maps each topic to the highest offset that its consumers had stored when the test took the
+	// partitions offline.
 	furthest map[string]int64
 	// survivors are the records of "orders" that staleBroker received before it stopped. The repair must keep them.
 	survivors []string
@@ -316,9 +317,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain tries to mislead the repair with a second leader change in "orders". The repair finds the offset at
-// which a log was truncated by looking up where the first new leader epoch begins. This change adds a later epoch that
-// begins at a much higher offset, and the repair must ignore that epoch.
+// changeLeaderAgain tries to mislead the repair by electing another leader for "orders" after its log was truncated. The
+// repair finds the truncation offset by looking up where the next leader epoch began. The extra election adds an epoch
+// that begins at a much higher offset, which the repair must ignore.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)

@@ -102,8 +102,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
 
-	// The probe must work without help from its initial delay. A real cluster with a long session timeout may notice a crash
-	// only after that delay has ended.
+	// The test is about to kill a broker, and Kafka might notice that during the probe's initial delay. A real cluster with
+	// a long session timeout may not, so the probe must work without the delay.
 	probe.initialDelay = 0
 
 	killed.Kill()
@@ -120,9 +120,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// coordsvc must not report a healthy cluster until another broker leads the killed broker's partition. Check that at the
-	// first such report. By the time the probe passes, its script has also waited for the broker's port, and Kafka may have
-	// elected a leader anyway.
+	// When coordsvc first calls the cluster healthy, the killed broker's partition must already have a new
+	// leader. Checking after the probe passes would prove nothing, because Kafka can elect a leader while the
+	// script waits for the broker's port.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

@@ -68,7 +68,7 @@ func TestRepairGuideSectionsLinkedFromMessagesStateTheirPreconditions(t *testing
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
 
-		// The section on restoring the quorum needs no link back, because a working quorum is itself one of the preconditions.
+		// "Before you begin" itself sends readers to the section on restoring the quorum, so that section need not link back.
 		if link[1] != "restore-the-quorum-first" {
 			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}

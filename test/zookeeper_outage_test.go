@@ -26,8 +26,9 @@ const zooKeeperDown = "ZooKeeper is probably down"
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 
-	// Before Kafka 2.8, different requests are at risk of blocking. A lookup waits for ZooKeeper if its internal topic is
-	// missing. Also, coordsvc has to request Metadata for all topics, and its concurrent checks share that request.
+	// Test Kafka 2.8 and an older version, because different requests can block an older broker. Before 2.8, a lookup waits
+	// for ZooKeeper if its internal topic is missing. coordsvc also has to ask an older broker for the Metadata of all
+	// topics, in a request that concurrent checks share.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
