@@ -19,9 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// stopwatch is a script that measures when a page is first painted, and when the complete page is painted. The browser
-// reports when it paints an element that has the attribute elementtiming, so the script adds such an element once the page
-// is complete. The script sends both times to the test once the browser is idle.
+// stopwatch is a script that measures two times for the test: a page's first paint, and the paint of the complete page. To
+// get the second time, it adds an element to the complete page. That element has the attribute elementtiming, which makes
+// the browser report when the element is painted.
 const stopwatch = `(async () => {
   const when = (type, name) => new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName(name)
     .forEach((entry) => done(entry.startTime))).observe({type}));
