@@ -39,7 +39,7 @@ var remedyPatterns = map[remedy]*regexp.Regexp{
 
 var namedBrokers = regexp.MustCompile(brokerList)
 
-// A step is the first sentence of coordsvc's advice, with the action and the brokers that it names.
+// A step is one sentence of coordsvc's advice, such as "Start broker 2", parsed into an action and broker ids.
 type step struct {
 	text    string
 	remedy  remedy
@@ -80,8 +80,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
 		}
 	case checkControllers:
-		// coordsvc may advise checking the controllers even if the quorum only seems to be down. A broker can't tell the
-		// difference while it is cut off from the controllers, or is waiting for a frozen one.
+		// A working quorum can look lost to a broker that is cut off from the controllers, or is waiting for a frozen
+		// controller. So accept the advice to check the controllers in those cases too.
 		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
 		if r.usesZooKeeper() || !looksLost {
 			return "no controller quorum is down"
@@ -95,8 +95,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	return ""
 }
 
-// whyNoBrokerCanStart explains why advice to start a broker would be useless right now, for example because the dedicated
-// controller is down. It returns "" if the drill has no objection to such advice.
+// whyNoBrokerCanStart returns what keeps brokers from starting right now, such as a dedicated controller that is down.
+// Advice to start a broker is then wrong. The result is "" if there is no obstacle that coordsvc should know about.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
 	// Only some commands can notice that ZooKeeper is down. Assume that coordsvc has noticed only if this
 	// answer mentions ZooKeeper.

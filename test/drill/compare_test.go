@@ -47,10 +47,12 @@ func (r *run) compare() (last *round, err error) {
 	return last, nil
 }
 
-// askAgain queries coordsvc again, and returns the new round of answers. A wrong SAFE can depend on timing and appear in
-// only one round. So while the cluster stays the same, askAgain carries earlier SAFE answers forward for tryStop to test.
+// askAgain queries coordsvc again, and returns the new round of answers.
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
+
+	// A wrong SAFE can depend on timing and appear in only one round. Keep the earlier SAFE answers if the cluster hasn't
+	// changed, so that tryStop can still test them by stopping a broker.
 	if err == nil && next.found.equal(previous.found) {
 		maps.Copy(next.safe, previous.safe)
 	}
@@ -81,7 +83,7 @@ func (r *run) steady() (found survey, err error) {
 			return err
 		}
 
-		// The drill has injected no fault into Kafka itself, so also wait until all brokers and replicas are healthy.
+		// Kafka itself has no injected fault, so every broker and replica should become healthy. Keep waiting until they do.
 		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
@@ -135,8 +137,7 @@ func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err 
 	return nil, errors.New("the state keeps changing during the questions")
 }
 
-// askInState runs one round of queries while the faults are active. If Kafka itself is healthy, an error or a warning
-// counts as a wrong answer, unless it describes the connection problem that the drill has injected.
+// askInState runs one round of queries while the injected faults are active, and checks coordsvc's answers.
 func (r *run) askInState(found survey) *round {
 	if r.has(dropConnections) {
 		if r.droppedOnce {
@@ -147,6 +148,8 @@ func (r *run) askInState(found survey) *round {
 	}
 	round := r.ask(found)
 	for question, answer := range round.complaints {
+		// Some faults disturb only coordsvc's connections, and leave Kafka healthy. An error or a warning is then acceptable
+		// only if it describes that connection problem.
 		if r.kafkaIsHealthy() && !r.isJustified(answer) {
 			round.disagreements[question] = answer + ", but Kafka is healthy"
 		}
@@ -154,8 +157,8 @@ func (r *run) askInState(found survey) *round {
 	return round
 }
 
-// unchangedSince makes a new [survey] of the cluster, and reports whether it equals the earlier one. If a partition that
-// accepted writes now keeps rejecting them, unchangedSince also records a failure of the drill, because coordsvc's
+// unchangedSince makes a new [survey] of the cluster, and reports whether it equals the earlier one. It also
+// fails the drill if a partition has stopped accepting writes and doesn't recover, because coordsvc's
 // requests may have harmed Kafka.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
@@ -167,8 +170,8 @@ func (r *run) unchangedSince(before survey) bool {
 	return false
 }
 
-// tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. The drill asks about each
-// broker several times, but an operator asks only once, so even a single SAFE makes a broker a candidate.
+// tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. It may pick a broker that
+// got SAFE in only one of several answers, because an operator would have acted on that one answer.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {
@@ -183,7 +186,8 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		}
 	}
 
-	// Prefer a broker without a fault, because the cluster depends most on its healthy brokers.
+	// Stopping a healthy broker is the harder test of a SAFE answer, because the cluster depends most on such brokers. So
+	// stop a faulty broker only if there is no other candidate.
 	candidates := slices.Concat(sound, faulty)
 	if len(candidates) == 0 {
 		return

@@ -74,9 +74,8 @@ func (r *run) closeProxies() {
 	}
 }
 
-// connectionFlags returns the flags with which coordsvc reaches Kafka. Traffic to a proxied broker (see [run.proxied])
-// goes first through a relay of r.network, and then through the proxy. TLS ends at the proxy, so a slow relay also delays
-// the TLS handshake.
+// connectionFlags returns the flags with which coordsvc reaches Kafka. For the brokers in [run.proxied], the flags route
+// coordsvc's traffic through the drill, which can then disturb it.
 func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
 	var addresses, relays []string
 	for _, b := range bootstrap {
@@ -94,6 +93,9 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	}
 	for _, b := range r.proxied() {
 		target := r.listenerOf(b)
+
+		// Traffic flows from coordsvc to a relay of r.network, then to the proxy, and then to the broker. TLS runs between
+		// coordsvc and the proxy, so a slow relay also delays the TLS handshake.
 		relays = append(relays, target+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, r.proxies[by].via(target)))
 	}
 	return append(flags, "--kafka-address-map", strings.Join(relays, ","))

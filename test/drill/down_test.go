@@ -82,9 +82,9 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether the drill excuses coordsvc for calling a running broker down. Before Kafka 4, the other
-// brokers don't report the address of a broker that is cut off from the cluster. Unlike the long-running service, a new
-// CLI process may then have no way to find that broker.
+// looksDown reports whether a running broker may look down to coordsvc, so that the drill must accept that diagnosis.
+// Before Kafka 4, no other broker reports the address of a broker that is cut off from the cluster. The long-running
+// service already knows that address, but a new CLI process may have no way to learn it.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

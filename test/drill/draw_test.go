@@ -102,8 +102,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// apis lists the APIs whose responses the fault may hit. It has no API that can block a broker's request handler,
-	// because coordsvc stops sending such requests for a while if one goes unanswered.
+	// The fault may hit the responses of one of these APIs. Requests that can block a broker's request handler are left out,
+	// because one unanswered request makes coordsvc stop sending them for a while.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -157,8 +157,8 @@ func (s *state) pickSlowBroker(random *rand.Rand) {
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
 
-	// For half of the seeds, also kill another broker, to make a needless restart dangerous. With KRaft, the three brokers
-	// are also the controllers, so restarting the slow one would then break the quorum.
+	// For half of the seeds, also kill a second broker, so that wrong advice to restart the slow broker would do real harm.
+	// With KRaft, the three brokers are also the controllers, so having two of them down would break the quorum.
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}

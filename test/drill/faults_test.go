@@ -158,13 +158,14 @@ func replicationOf(b *kafkatest.Broker) func(route) bool {
 	return func(way route) bool { return way.crosses(b.ID) && strings.Contains(way.clientID, "fetcher") }
 }
 
-// throttle keeps one of the broker's replicas out of sync. Kafka throttles only replicas that are outside the ISR, so the
-// broker is made to miss writes until the replica drops out of the ISR.
+// throttle makes one of the broker's replicas drop out of the ISR, and uses a replication throttle to keep it out.
 func (r *run) throttle(b *kafkatest.Broker) error {
 	p, leader := r.followedBy(b)
 	if err := r.slowCatchUp(b, p); err != nil {
 		return err
 	}
+
+	// Kafka doesn't throttle a replica that is in sync. So block the broker's fetches until the replica has left the ISR.
 	r.network.block(func(way route) bool { return replicationOf(b)(way) && way.from == b.ID })
 	defer r.network.heal()
 	if err := writeBacklog(leader, p, 30); err != nil {

@@ -26,8 +26,8 @@ type isrHistory []isrSample
 // shrunkFor returns how long ago the ISR shrank to just the leader, as seen from the given time. For example, if the
 // samples show only the leader from second 5 to second 10, the result for second 8 is 3 seconds.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
-	// The ISR can grow again between two samples. So return 0 unless the first sample from the given time onward still shows
-	// only the leader.
+	// Start at the first sample that was requested at or after the given time, and walk back while the samples show only the
+	// leader. An earlier sample would not do as the start, because the ISR may have grown again since.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, at.Sub(h[i].received))
@@ -35,8 +35,8 @@ func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	return age
 }
 
-// forbidsGoodAnswer reports whether SAFE or "healthy" is a wrong answer for a call that ended at the given time. Those
-// answers are wrong once the ISR has contained only the leader for longer than [finishTime].
+// forbidsGoodAnswer reports whether a call that ended at the given time should have noticed that only the leader was in
+// sync. Such a call must not answer SAFE or "healthy". After the ISR shrinks, calls get a grace period of [finishTime].
 func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }

@@ -14,9 +14,9 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role lets a seed aim a fault at a broker without knowing which broker Kafka will elect as the controller. Role 0
-// (printed as A) is the active controller, or broker 1 if the controller is dedicated. Roles 1 and 2 (B and C) are the
-// next brokers by id. Replicas are spread evenly, so a fault's effect depends only on the role.
+// A role identifies a broker relative to the active controller, because faults are chosen before Kafka has elected one.
+// Role 0, printed as A, is the active controller, and B and C are the next brokers by id. With a dedicated controller, A
+// is broker 1. Replicas are spread evenly, so a fault's effect depends only on the role.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }

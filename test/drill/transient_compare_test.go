@@ -47,9 +47,9 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether this repetition of the fault really tested coordsvc. The stalled calls (f.held) must all
-// have ended while the ISR was shrunk, late enough for coordsvc to know (see [isrHistory.forbidsGoodAnswer]). If they
-// didn't, isConclusive notes that in the drill's report.
+// isConclusive reports whether this repetition of the fault could have exposed a wrong answer. The drill stalls some calls
+// (f.held), and each must end at a time when SAFE or "healthy" would be wrong (see [isrHistory.forbidsGoodAnswer]). An
+// inconclusive repetition is noted in the drill's report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

@@ -53,8 +53,8 @@ func (f *transientFault) writeWithoutFollower() error {
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 
-	// Finish with an acks=all write to advance the high watermark. After the ISR shrinks, Kafka 2.8 leaves the high
-	// watermark unchanged until the next write, so the follower could rejoin the ISR without catching up.
+	// A follower can rejoin the ISR once it reaches the high watermark, so that mark must move past the missed records.
+	// After the ISR shrinks, Kafka 2.8 advances the mark only on the next write. So finish with an acks=all write.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

@@ -28,9 +28,8 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// held records the calls that the drill stalls on purpose, from before the fault until the faulty broker
-	// is back. Regular polls rarely last that long. The proxies in heldProxies stall the calls by delaying
-	// Kafka's ListGroups responses.
+	// held records calls that begin before the fault and end after the faulty broker is back. Regular polls rarely last that
+	// long, so the drill stalls these calls on purpose. To do so, heldProxies delay Kafka's ListGroups responses.
 	held        poller
 	heldProxies map[caller]*proxy
 }
@@ -87,7 +86,8 @@ func (r *run) repeatTransient(second *run) error {
 		f := &transientFault{run: r, name: fmt.Sprint("fault ", number), follower: follower, watch: watch, heldProxies: second.proxies}
 		f.polls.gates = r.gates(leader)
 
-		// The stalled calls go through the second coordsvc service (see [run.playTransient]).
+		// The calls that the drill stalls on purpose go to a separate coordsvc process, so that they don't delay
+		// the regular polls.
 		f.held.gates = second.gates(leader)
 
 		err := f.play()

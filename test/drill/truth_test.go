@@ -25,9 +25,9 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether a broker may be too slow for the timeout that the drill currently gives coordsvc. By
-// design, coordsvc considers a broker unresponsive after two probes time out. The drill then excuses coordsvc for
-// reporting that broker's commits as failing.
+// mayLookSilent reports whether coordsvc may mistake a slow broker for an unresponsive one, and say that commits fail
+// there. The drill accepts that mistake, because by design coordsvc gives up on a broker after two probes time out. With a
+// long timeout, coordsvc has no such excuse.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
 // zooKeeperLooksDown reports whether a running ZooKeeper may look down to coordsvc. By design, coordsvc concludes that

@@ -106,7 +106,8 @@ func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) 
 }
 
 // noteVerdict checks an answer of ok-to-stop for broker b, and records a SAFE verdict for tryStop to test later. It
-// returns an error if the verdict differs from what a healthy cluster would get.
+// returns an error for a verdict that would be wrong in a healthy cluster, such as WAIT. An injected fault can still
+// excuse that error (see [run.askInState]).
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
