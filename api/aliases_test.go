@@ -24,7 +24,7 @@ var update = flag.Bool("update", false, "write "+aliasesFile)
 
 // Every exported name in api/coordsvcv1 needs an alias in the package api/gen/coordsvc/v1. With -update, this test
 // generates those aliases. It must compile even while the aliases are out of date, so don't import either package here.
-func TestAliasesMatchGeneratedCode(t *testing.T) {
+func TestGeneratedAliasesFileIsUpToDate(t *testing.T) {
 	text := aliases(t)
 	if *update {
 		require.NoError(t, os.WriteFile(aliasesFile, text, 0o644))

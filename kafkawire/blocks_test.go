@@ -69,7 +69,7 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 // To save allocations in a large message, the decoder allocates room for later slices in advance. Each allocation is a
 // quarter of the elements decoded so far, but no more than the rest of the message can fill. So after 400 elements, it
 // allocates 100, and a slice with one element leaves 99 free.
-func TestDecoderLimitsPreallocationByElementsDecodedAndBytesRemaining(t *testing.T) {
+func TestDecoderLimitsHowMuchMemoryItPreallocates(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},
 		"large message":       {400, 4000, 99},

@@ -117,7 +117,7 @@ func TestBrokersThatBrieflyDisagreeOnANewTopicAreNotMistakenForTwoClusters(t *te
 	})
 }
 
-func TestWarningThatBootstrapBrokersSpanTwoClustersClearsIfTheyMergeOrOneStops(t *testing.T) {
+func TestPoolStopsWarningAboutMixedClustersOnceOnlyOneRemains(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

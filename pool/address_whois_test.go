@@ -59,7 +59,7 @@ func rejectWrongNodeIDs(stubs []*kafkatest.Stub) {
 	}
 }
 
-func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testing.T) {
+func TestPoolDetectsSwappedBrokerAddressesEvenIfDescribeConfigsIsDenied(t *testing.T) {
 	for name, start := range map[string]func(*testing.T, *kafkatest.Network) []*kafkatest.Stub{
 		"by OffsetFetch": func(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
 			return brokersDenyingConfigs(t, network, serveOwnGroups)

@@ -392,7 +392,7 @@ func TestAcquireDialsBrokersUntilOneSupportsTheRequiredAPIVersion(t *testing.T) 
 
 // One caller is waiting for the only broker with FindCoordinator v6. A later caller that accepts any version must get the
 // other broker without waiting.
-func TestRequestThatWaitsForANewerBrokerDoesNotBlockOtherRequests(t *testing.T) {
+func TestWaitingForABusyBrokerDoesNotBlockRequestsToOtherBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -621,7 +621,7 @@ func TestPoolClosesIdleConnectionsToABrokerAfterLosingAConnectionToIt(t *testing
 
 // After a broker has closed one connection, the pool stops reusing the other connections to that broker, including those
 // that callers are holding.
-func TestPoolDiscardsAReleasedConnectionIfTheBrokerClosedAnotherOne(t *testing.T) {
+func TestPoolDiscardsItsOtherConnectionsToABrokerAfterADisconnect(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.First(1, kafkatest.Hangup))

@@ -351,7 +351,7 @@ func TestRequestIsNotSentIfTheBrokerDoesNotSupportItsVersion(t *testing.T) {
 
 // Kafka 0.8.2 responds to a failed lookup with correlation id 0. The pool can match such a response to its request only if
 // no other request is in flight.
-func TestCorrelationIDZeroFromOldKafkaIsAcceptedOnlyWithoutPipelining(t *testing.T) {
+func TestPoolToleratesTheCorrelationIDBugInOldKafka(t *testing.T) {
 	zero := func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) }
 	for name, test := range map[string]struct {
 		requests int
@@ -555,7 +555,7 @@ func TestFailedRequestClosesTheConnectionOnlyIfTheRequestWasSent(t *testing.T) {
 
 // Programs that use the deprecated Ask must keep working. Ask takes two contexts, but ignores the second one, so canceling
 // that context must not end the wait for the responses.
-func TestDeprecatedAskMethodIgnoresCancellationOfItsSecondContextArgument(t *testing.T) {
+func TestDeprecatedAskMethodStillWorks(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(time.Second, kafkatest.Default))

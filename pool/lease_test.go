@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestBrokerCountsAsSlowOnlyIfAHealthyConnectedBrokerIsMuchFaster(t *testing.T) {
+func TestBrokerCountsAsSlowOnlyIfAnotherBrokerIsMuchFaster(t *testing.T) {
 	const ownLatency = 30 * time.Millisecond
 
 	for name, c := range map[string]struct {

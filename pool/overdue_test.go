@@ -125,7 +125,7 @@ func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T
 
 // The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
 // must tell the user how to get out of that state.
-func TestErrorForARequestBlockedByAnUnansweredRequestSaysHowToRecover(t *testing.T) {
+func TestErrorAboutAStuckRequestSaysHowToRecover(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
 		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
@@ -157,7 +157,7 @@ func TestErrorForARequestBlockedByAnUnansweredRequestSaysHowToRecover(t *testing
 	}
 }
 
-func TestFullPoolReclaimsAConnectionFromARequestThatWaitsForZooKeeper(t *testing.T) {
+func TestStuckRequestGivesUpItsConnectionIfThePoolIsFull(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it
@@ -211,7 +211,7 @@ func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *t
 
 // A broker can answer DescribeConfigs without asking ZooKeeper, by returning no topic or an error for the topic. So after
 // a ZooKeeper outage, only a response with a topic's configs may convince the pool that ZooKeeper is back.
-func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T) {
+func TestResponseWithoutConfigsDoesNotProveThatZooKeeperIsBack(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
@@ -289,7 +289,7 @@ func TestDescribeConfigsTimeoutAtAFrozenBrokerIsNotBlamedOnZooKeeper(t *testing.
 	})
 }
 
-func TestPoolResumesDescribeConfigsAfterAHungBrokerLeavesAZooKeeperCluster(t *testing.T) {
+func TestRequestsSucceedAgainAfterAHungBrokerLeavesTheCluster(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Silent)
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")

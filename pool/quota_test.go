@@ -14,7 +14,7 @@ import (
 
 // A broker that throttles a client stops reading its requests, so the next request times out. The pool must blame the
 // quota for that timeout, although an unanswered DescribeConfigs request can also mean that ZooKeeper is down.
-func TestThrottledRequestIsNotMistakenForAZooKeeperOutage(t *testing.T) {
+func TestTimeoutCausedByThrottlingIsReportedAsAQuotaError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const throttle = 5 * time.Second
 		network := kafkatest.NewNetwork()

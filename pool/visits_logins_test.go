@@ -88,7 +88,7 @@ func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedLogin(t *testing
 	}
 }
 
-func TestBootstrapBrokersAreMarkedDownUntilTheyAcceptARotatedPassword(t *testing.T) {
+func TestBootstrapBrokersAreMarkedDownWhileTheyRejectThePassword(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var password atomic.Pointer[string]
 		password.Store(new(testPassword))
@@ -115,7 +115,7 @@ func TestLoginBackoffEndsTwoMinutesAfterABurstOfRejectedLogins(t *testing.T) {
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestPoolRetriesALoginLessOftenIfTheKDCRejectsItThanIfABrokerDoes(t *testing.T) {
+func TestPoolRarelyRetriesARejectedKerberosLogin(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
@@ -199,7 +199,7 @@ func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing
 	}
 }
 
-func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedTokenRequest(t *testing.T) {
+func TestPoolBacksOffAfterItsRequestForCredentialsIsRejected(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

@@ -209,7 +209,7 @@ func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t 
 // The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster. Here "a" has
 // moved, but "b" is only flaky: it times out, reaches the other cluster once, and then works again. Those two failures
 // must not count as a move of "b", so the pool must report no problem.
-func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t *testing.T) {
+func TestFlakyBootstrapAddressIsNotMistakenForAChangeOfCluster(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -223,7 +223,7 @@ func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t
 	})
 }
 
-func TestPoolReportsNoProblemIfOnlySomeBootstrapAddressesMoveToAnotherCluster(t *testing.T) {
+func TestPoolToleratesOneBootstrapAddressThatPointsToTheWrongCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{

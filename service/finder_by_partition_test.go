@@ -125,7 +125,7 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-func TestLargeLookupFindsAllCoordinatorsBySendingOnlyASampleOfItsKeys(t *testing.T) {
+func TestLargeLookupInfersMostCoordinatorsByHashingKeysToPartitions(t *testing.T) {
 	for _, release := range []string{"4.4.0", "2.4.1", "1.1.1"} {
 		t.Run(release, func(t *testing.T) {
 			withPartitionedCluster(t, release, func(p *partitionedCluster) {
@@ -145,7 +145,7 @@ func TestLargeLookupFindsAllCoordinatorsBySendingOnlyASampleOfItsKeys(t *testing
 
 // An authorizer may deny one key and allow other keys of the same partition, so one key's result doesn't apply to the
 // others.
-func TestBulkLookupAsksKafkaAboutEveryKeyIfACLsAreEnabled(t *testing.T) {
+func TestLargeLookupDoesNotInferCoordinatorsIfACLsAreEnabled(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		p.authorizer, p.denied = kafkawire.ErrClusterAuthorizationFailed, "group-777"
 		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))

@@ -175,7 +175,7 @@ func TestLookupFinishesQuicklyEvenIfOneRetriedBatchHangs(t *testing.T) {
 // The brokers close their connections, and then answer new connections with HTTP. The Finder may suspect that one of the
 // keys makes the brokers disconnect, and begin to search for that key. Even so, all keys must fail with NOT_A_KAFKA_BROKER
 // long before the deadline.
-func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T) {
+func TestLookupFailsFastIfBrokersStopSpeakingTheKafkaProtocol(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
 			for _, s := range r.stubs {
@@ -193,7 +193,7 @@ func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T)
 
 // Two closed connections make the Finder suspect a bad key, so it retries with a short timeout. Here the keys are fine,
 // but the brokers are too slow for that timeout. The Finder must still find all keys.
-func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testing.T) {
+func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
 			for _, quick := range []int64{0, 1} {
@@ -263,7 +263,7 @@ func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 
 // The brokers reply in HTTP instead of the Kafka protocol whenever a request contains the key "poison". That key must fail
 // with NOT_A_KAFKA_BROKER. The other keys must succeed, even if the cluster has just one broker.
-func TestNonKafkaResponseFailsOnlyTheKeyThatCausesIt(t *testing.T) {
+func TestOtherKeysSucceedIfOneKeyGetsANonKafkaResponse(t *testing.T) {
 	nonsense := kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n"))
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, brokers := range []int{1, 3} {

@@ -41,7 +41,7 @@ func TestSmallAndLargeLookupsTakeTurnsFillingFindCoordinatorBatches(t *testing.T
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestLookupKeyMovedToAnotherQueueIsDequeuedOnlyOnce(t *testing.T) {
+func TestReprioritizedKeyIsDequeuedOnlyOnce(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
@@ -141,7 +141,7 @@ func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
 
 // One call keeps waiting for a queued key, while 1,000 other calls ask for the same key and give up. The queue must not
 // keep those calls or their results in memory.
-func TestCanceledLookupsAreFreedWhileAnotherLookupWaitsForTheSameKey(t *testing.T) {
+func TestCanceledLookupsDoNotAccumulateInMemory(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	stays := newCall(t.Context(), []string{"hot"})
 	require.True(t, f.begin(p, stays))

@@ -94,7 +94,7 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 
 // If calls are waiting for more than lingerAbove keys, the Finder may delay a batch briefly to collect more. Duplicates
 // count toward that number, even if all the keys are the same.
-func TestManyPendingLookupsOfOneKeyDelayTheNextBatch(t *testing.T) {
+func TestDuplicateKeysCountTowardTheBatchingThreshold(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {

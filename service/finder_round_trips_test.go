@@ -126,7 +126,7 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 
 // Old Kafka needs one request per key, and here one of three brokers takes 100 ms per request. A call for 100 keys stays
 // fast only if the Finder gives that broker less than an even share.
-func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *testing.T) {
+func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
 		// usualTime is how long a call should take if each connection to the slow broker gets 4 keys, the Finder's minimum
@@ -150,7 +150,7 @@ func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *te
 
 // On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
 // Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
-func TestLookupDoesNotPipelineAllKeysAtOnceOnALowLatencyNetwork(t *testing.T) {
+func TestLookupSendsKeysInSmallBatchesOnAFastNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
 		kafka.meanCallTime(1, 3, 100) // lets the pool measure the latency

@@ -182,7 +182,7 @@ func TestResponsesSayWhichACLIsNeededToVerifyBrokerAddresses(t *testing.T) {
 	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
 }
 
-func TestOkToStopReturnsUnknownIfBootstrapAddressesReachTwoClustersWithTheSameID(t *testing.T) {
+func TestOkToStopDetectsBootstrapAddressesFromDifferentClusters(t *testing.T) {
 	var bootstrap []string
 	for _, scene := range []string{"staging", "scratch"} {
 		brokers, err := democluster.Start(democluster.Scene(scene))
@@ -198,7 +198,7 @@ func TestOkToStopReturnsUnknownIfBootstrapAddressesReachTwoClustersWithTheSameID
 
 // If an ACL hides __consumer_offsets from Metadata, coordsvc needs other requests to find out whether the topic exists. If
 // a wrong broker address makes those requests fail, the explanation must blame the address and not the ACL.
-func TestExplainReportsDuplicateBrokerAddressesEvenIfAnACLHidesTheOffsetsTopic(t *testing.T) {
+func TestExplainBlamesADuplicateBrokerAddressRatherThanACLs(t *testing.T) {
 	layout := democluster.Scene("hidden")
 	hide, share := layout.Alter, alterBrokers(func(m *kafkawire.MetadataResponse) { m.Brokers[1].Port = m.Brokers[0].Port })
 	layout.Brokers, layout.Alter = 2, func(node int32, resp kafkawire.Response) {

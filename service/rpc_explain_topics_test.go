@@ -130,7 +130,7 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 	}
 }
 
-func TestExplainReadsTopicMetadataOnceForUpTo20GroupsAndSkipsItForMore(t *testing.T) {
+func TestExplainSharesOneTopicMetadataRequestAmongGroups(t *testing.T) {
 	t.Parallel()
 	for keys, want := range map[int]int{1: 1, 20: 1, 21: 0} {
 		synctest.Test(t, func(t *testing.T) {

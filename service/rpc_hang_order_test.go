@@ -15,7 +15,7 @@ import (
 
 // A broker hangs while its last response is still on the way. coordsvc receives that response during an IsWhole call, so
 // the broker seems to be working. IsWhole must still say that the broker may be hung.
-func TestDelayedResponseDoesNotHideAHungBrokerFromTheClusterHealthCheck(t *testing.T) {
+func TestClusterHealthCheckFailsIfABrokerHasJustStoppedResponding(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)

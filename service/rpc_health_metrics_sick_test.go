@@ -77,7 +77,7 @@ func TestHealthMetricsReportAFailedDiskEvenWithoutInternalTopics(t *testing.T) {
 	})
 }
 
-func TestHealthPollingRarelySendsUnauthorizedOrExpensiveRequests(t *testing.T) {
+func TestHealthPollingBacksOffAfterAnAuthorizationError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var denials, allTopics, quorums atomic.Int32
 		layout := democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "large", Partitions: 100_000, Replicas: []int32{1}}}}

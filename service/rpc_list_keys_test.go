@@ -103,7 +103,7 @@ func withoutListCache(ctx context.Context) context.Context {
 
 // A key that exists during the whole listing must appear on exactly one page, even if other keys are created and deleted
 // between pages.
-func TestPagesOfListKeysContainEachUnchangedKeyOnceWhileOtherKeysComeAndGo(t *testing.T) {
+func TestPagesOfListKeysNeitherSkipNorRepeatAKey(t *testing.T) {
 	b := newGroupBroker(t, nil)
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(1, seed))
@@ -234,7 +234,7 @@ func TestListKeysFiltersBySubstringAndState(t *testing.T) {
 
 // Each cluster has two keys that the caller may not see, and the clusters differ only in those keys. The responses must be
 // identical, including the page tokens.
-func TestPagesOfListKeysRevealOnlyHowManyKeysTheCallerMayNotSee(t *testing.T) {
+func TestPagesOfListKeysDoNotLeakTheNamesOfForbiddenKeys(t *testing.T) {
 	ctx := WithKeyFilter(withoutListCache(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
 	one := newGroupBroker(t, []string{"a1 Stable", "b1 Stable", "m1 Stable", "m11 Stable", "m2 Empty"})
 	other := newGroupBroker(t, []string{"m1 Stable", "m11 Stable", "m2 Empty", "y Empty", "z Empty"})

@@ -37,7 +37,7 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestClusterHealthCheckWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
+func TestClusterHealthCheckWarnsIfAskedAboutAnUnregisteredQuorumObserver(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
 		whole, warns   bool
@@ -63,7 +63,7 @@ func TestClusterHealthCheckWarnsWhenItTreatsAQuorumObserverAsAController(t *test
 	}
 }
 
-func TestOkToStopWarnsIfItAssumesThatANodeIsANonVotingController(t *testing.T) {
+func TestOkToStopWarnsIfAskedAboutAnUnregisteredQuorumObserver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serviceWithObservers(t)
 		for node, warns := range map[int32]bool{1: false, 4: true, 8: false} {

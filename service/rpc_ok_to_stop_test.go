@@ -11,7 +11,7 @@ import (
 )
 
 // The cases are an empty list, an unknown broker (7), and the only broker of the cluster (1).
-func TestOkToStopRejectsAnEmptyListAnUnknownBrokerAndTheOnlyBroker(t *testing.T) {
+func TestOkToStopRejectsInvalidNodeIDs(t *testing.T) {
 	s, _ := serviceOver(t)
 	for _, nodes := range [][]int32{nil, {7}, {1}} {
 		_, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: nodes})

@@ -69,7 +69,7 @@ func TestBrokerCutOffFromTheControllersIsNotReportedAsDown(t *testing.T) {
 	})
 }
 
-func TestClusterHealthCheckReportsADownBrokerThatIsOnlyAReassignmentTarget(t *testing.T) {
+func TestClusterHealthCheckFailsIfAPartitionIsMovingToADownBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 4}, Adding: []int32{4}, MinInSync: 1}
 		layout := democluster.Layout{Brokers: 4, Down: []int32{4}, Unused: true, Topics: []democluster.Topic{moving}}
@@ -108,7 +108,7 @@ func TestOkToStopReturnsSafeWhenAReassignmentFinishesDuringTheCall(t *testing.T)
 	})
 }
 
-func TestOkToStopReturnsSafeWithAWarningIfAnUnrelatedCoordinatorIsNotServing(t *testing.T) {
+func TestOkToStopOnlyWarnsIfAnotherBrokerHasABrokenCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
@@ -163,7 +163,7 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 
 // On a slow network, the call times out while coordsvc is still retrying DescribeQuorum. IsWhole must report a quorum
 // problem anyway, based on the errors from the earlier attempts.
-func TestClusterHealthCheckReportsAnUnresponsiveQuorumIfDescribeQuorumRetriesTimeOut(t *testing.T) {
+func TestClusterHealthCheckReportsAnUnresponsiveQuorumOnASlowNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
 		askEverything(t, s, 30*time.Second)

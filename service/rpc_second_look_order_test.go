@@ -88,7 +88,7 @@ func TestOkToStopReturnsUnknownWhenAReplicaMovesToAHungBrokerMidCall(t *testing.
 // OkToStop and IsWhole run concurrently, and each rereads the ISRs before it answers. A slow broker 4 holds up IsWhole,
 // and drops out of an ISR after OkToStop has finished. IsWhole must report that change, so it can't reuse the ISRs that
 // OkToStop has read.
-func TestClusterHealthCheckDoesNotReuseISRsReadByAConcurrentOkToStopCall(t *testing.T) {
+func TestClusterHealthCheckNoticesAnISRShrinkWhileItIsRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {
 			if node == 4 && kind == brokerList {
@@ -113,7 +113,7 @@ func TestClusterHealthCheckDoesNotReuseISRsReadByAConcurrentOkToStopCall(t *test
 	})
 }
 
-func TestOkToStopAndRelatedRPCsAnswerNotConfirmedIfRereadingISRsTimesOut(t *testing.T) {
+func TestOkToStopDoesNotSaySafeIfRereadingTheISRsTimesOut(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // leaves about 40 ms, because the call first waits 50 ms to share this read

@@ -67,7 +67,7 @@ func withWaitingCommits(resp kafkawire.Response) {
 	}
 }
 
-func TestShareStatePartitionsAreReportedHealthyIfTheCoordinatorCannotBeChecked(t *testing.T) {
+func TestListPartitionsSaysWhyItCouldNotCheckTheShareCoordinator(t *testing.T) {
 	type changes []func(kafkawire.Response)
 	const calls, brokers = 3, 3
 	for name, c := range map[string]struct {

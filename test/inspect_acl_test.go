@@ -15,7 +15,7 @@ import (
 
 // These subtests share a cluster of two brokers, in which ACLs can hide information from coordsvc, and only broker 1 has
 // the listener FIRST. The controller quorum consists of broker 1 and two dedicated controllers.
-func TestKafkaProblemsWithACLsControllersAndListenersAreReported(t *testing.T) {
+func TestKafkaFaultsAreDiagnosedOnAClusterWithACLs(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_team="s3cret" user_admin="s3cret";`

@@ -76,7 +76,7 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 const droppable = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.
-func TestCostOfManyCallsStaysWithinTheContainerMemoryLimit(t *testing.T) {
+func TestCostOfConcurrentCallsFitsTheContainerMemoryLimit(t *testing.T) {
 	onlyIfMeasuring(t)
 	addrs, groups := largeCluster(t, 3, 30_000, 200_000)
 	settings := "clusters:\n"

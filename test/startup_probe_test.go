@@ -95,7 +95,7 @@ func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	probe.start(t).requireWaitsFor(responses, saysHealthy, 3)
 }
 
-func TestStartupProbePassesAfterATimeoutIfCoordsvcIsDown(t *testing.T) {
+func TestBrokerStartupProbeStopsWaitingIfCoordsvcStaysDown(t *testing.T) {
 	t.Parallel()
 	const timer = time.Second
 	for name, coordsvc := range map[string]string{

@@ -59,7 +59,7 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 
 // A reader who follows a link in one of coordsvc's messages lands in the middle of docs/repairs.md, and misses the section
 // "Before you begin". So each linked section must have a "Conditions" paragraph that links back to "Before you begin".
-func TestRepairGuideSectionsLinkedFromMessagesStateTheirPreconditions(t *testing.T) {
+func TestRepairInstructionsLinkToTheirPrerequisites(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

@@ -176,7 +176,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 // If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. From 3.7 on they
 // succeed, because Kafka caps the config at the replica count. "coordsvc explain" must report COMMITS_FAIL
 // on 3.6.2, and SERVING on 3.7.0.
-func TestKafkaCommitFailureCausedByAnExcessiveMinISRIsReportedByExplain(t *testing.T) {
+func TestKafkaMinISRThatBlocksOffsetCommitsIsDetected(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {

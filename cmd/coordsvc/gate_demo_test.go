@@ -89,7 +89,7 @@ func TestOkToStopAndIsWholeCommandsRejectSettingsThatMixDemoAndRealClusters(t *t
 	}
 }
 
-func TestServerEnvVarOverridesBrokersEnvVarIfTheServerIsNotTheDemo(t *testing.T) {
+func TestCLIPrefersTheServerURLIfBrokersAreAlsoSetInTheEnvironment(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

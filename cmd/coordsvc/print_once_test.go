@@ -55,7 +55,7 @@ func runOnTerminal(t *testing.T, scene string, words ...string) string {
 	return string(<-shown)
 }
 
-func TestPartitionsOutputIsSummarizedOnlyIfProblemsFlagIsSetAndStdoutIsATerminal(t *testing.T) {
+func TestPartitionTableIsShortenedOnlyOnATerminal(t *testing.T) {
 	t.Parallel()
 
 	const folded = "under-replicated partitions; to see every row"

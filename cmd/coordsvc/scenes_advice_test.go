@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestEachSuggestedIgnoreFlagRemovesAReportedProblem(t *testing.T) {
+func TestFollowingAdviceToIgnoreAProblemRemovesItFromTheOutput(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -112,7 +112,7 @@ func TestHealthCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T
 	}
 }
 
-func TestHealthCommandWaitsForAnIgnoredBrokerThatHasTheLastInSyncReplica(t *testing.T) {
+func TestIgnoringADeadBrokerDoesNotHideItsOfflinePartitions(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -131,7 +131,7 @@ func TestHealthCommandWaitsForAnIgnoredBrokerThatHasTheLastInSyncReplica(t *test
 	})
 }
 
-func TestHealthCommandSuspectsAMistypedBrokerIDOnlyIfThatBrokerHasNoReplicas(t *testing.T) {
+func TestClusterHealthCheckSuggestsATypoIfGivenAnUnknownBrokerID(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -218,7 +218,7 @@ func TestConfigCommandIgnoresSettingsThatOnlyClientCommandsUse(t *testing.T) {
 	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
 }
 
-func TestOkToStopCommandFailsIfAnOutdatedServiceSaysSafe(t *testing.T) {
+func TestOkToStopFailsIfTheServerVersionIsTooOld(t *testing.T) {
 	const refusal = "is too old for this command: it does not check user topics or the controller quorum"
 	for _, c := range []struct {
 		response string

@@ -228,7 +228,7 @@ func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.
 
 // Without a controller quorum, Kafka keeps listing a dead broker. The pool then suspects that the broker's address is wrong,
 // but the commands must not report that.
-func TestDeadBrokerIsNotReportedAsAWrongAddressWhenTheQuorumIsLost(t *testing.T) {
+func TestDeadBrokerIsNotMistakenForAMisconfiguredAddress(t *testing.T) {
 	t.Parallel()
 
 	target := sweepTarget{scene: "no-controllers", age: 2 * time.Minute}

@@ -358,7 +358,7 @@ func TestAllConfigErrorsAreReportedAtOnce(t *testing.T) {
 	}, strings.Split(err.Error(), "\n"))
 }
 
-func TestRequiredSettingIsNotReportedMissingIfItsYAMLSectionIsUnreadable(t *testing.T) {
+func TestBrokenConfigFileDoesNotCauseAFalseMissingSettingError(t *testing.T) {
 	_, err := Load(Sources{Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
 		"for example kafka-1.example:9092,kafka-2.example:9092")

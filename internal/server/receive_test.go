@@ -240,7 +240,7 @@ func TestEachConcurrentGRPCCallGetsTheFullTimeoutToSendItsRequest(t *testing.T) 
 
 // This test simulates a version of grpc-go whose streams don't implement messageStream (see receive.go). The server must
 // fall back to normal decoding, and log the fallback only once.
-func TestRequestsAreDecodedEvenIfTheGRPCLibraryLacksUndocumentedStreamMethods(t *testing.T) {
+func TestServerFallsBackToStandardDecodingIfGRPCInternalsChange(t *testing.T) {
 	log := new(testenv.Buffer)
 	limits := newLimiter(DefaultConfig())
 	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))

@@ -207,7 +207,7 @@ func TestSpansRecordTheErrorTypeOfFailures(t *testing.T) {
 	require.Equal(t, "Unset", refused.Status.Code.String(), "a client error must not mark the span as failed")
 }
 
-func TestUnsampledOrInvalidTraceparentCreatesNoSpansAtSampleRatioZero(t *testing.T) {
+func TestUnsampledRequestsCreateNoSpans(t *testing.T) {
 	k := newSpanRecorder(t, 0)
 	r := start(t, options{tracing: k.tracing})
 	for _, traceparent := range []string{"", "00-" + someTrace + "-" + someCaller + "-00", "00-0-0-01", strings.Repeat("9", 10_000), "ff-" + someTrace + "-" + someCaller + "-01"} {

@@ -132,7 +132,7 @@ func (r *round) requireAllDown(question, text string) {
 	}
 }
 
-func TestIDsOfDownBrokersAreParsedFromCoordsvcMessagesAndAdvice(t *testing.T) {
+func TestHarnessParsesBrokerIDsFromCoordsvcOutput(t *testing.T) {
 	assert.Equal(t, []int32{3}, brokersIn(downClause, "It is not safe to stop broker 1, because broker 3 is down."))
 	assert.Equal(t, []int32{1, 2, 3}, brokersIn(downClause, "Brokers 1, 2 and 3 are down."))
 	assert.Empty(t, brokersIn(downClause, "Broker 3 is cut off."))

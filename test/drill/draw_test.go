@@ -212,7 +212,7 @@ func TestRandomFaultGeneratorProducesEveryKindOfFault(t *testing.T) {
 
 // Any 60 consecutive seeds must cover these faults on every Kafka version: stuck request handlers, a slow broker, a slow
 // start, a quick restart and a brief pause. The seeds must also kill a dedicated controller on both KRaft versions.
-func TestSixtyConsecutiveFaultInjectionSeedsCoverHungSlowAndRestartingBrokers(t *testing.T) {
+func TestRandomFaultGeneratorRegularlyHangsSlowsAndRestartsBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
 		for seed := first; seed < first+60; seed++ {

@@ -436,7 +436,7 @@ func TestChartRendersAsASubchartUnlessTheParentDisablesIt(t *testing.T) {
 
 // "helm upgrade --reuse-values" replaces the chart's defaults with the values of the installed version. So the chart must
 // render with the values.yaml of its first version, which lacks all values that were added later.
-func TestChartRendersWithTheDefaultValuesOfItsFirstVersion(t *testing.T) {
+func TestChartRendersWhenAnUpgradeReusesOldValues(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(chart)))
 	reused, err := os.ReadFile("testdata/first-release-values.yaml")

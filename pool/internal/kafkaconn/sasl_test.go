@@ -14,7 +14,7 @@ func TestScramServerNonceMustExtendTheClientNonce(t *testing.T) {
 	require.NoError(t, s.checkServerFirst("r=abcd,s=QQ==,i=4096"))
 }
 
-func TestSCRAMKeyCacheIsClearedOnlyAfterAPasswordChangeOrManyLogins(t *testing.T) {
+func TestSCRAMKeysAreCachedBetweenLogins(t *testing.T) {
 	var s scramClients
 	s.begin(MechanismScramSHA256, "a", "b")
 	one := s.client

@@ -170,7 +170,7 @@ func TestExplainReportsNoProblemForAnEmptyTransactionalID(t *testing.T) {
 
 // While a partition's leader changes, FindCoordinator and Metadata briefly disagree. Explain must not conclude that the
 // topic's partition count has changed.
-func TestLeaderChangeIsNotMistakenForAChangedPartitionCount(t *testing.T) {
+func TestExplainToleratesABrieflyUnavailableCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		i := s.inspector(t)

@@ -15,7 +15,7 @@ import (
 
 // A shared Kafka request can stay in flight after its callers have timed out. It must not keep their Metadata snapshot in
 // memory, because the snapshot no longer counts toward the memory limit by then.
-func TestUnansweredRequestDoesNotKeepTheMetadataSnapshotInMemory(t *testing.T) {
+func TestPendingRequestDoesNotKeepOldMetadataInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {
 			_, err := i.storedTopicsNotIn(ctx, s, 1)

@@ -35,7 +35,7 @@ func TestUnresponsiveBrokersAndBrokersStillLoadingGroupsAreDetected(t *testing.T
 
 // Partition 1 has no leader although its only replica, broker 2, is up, as happens just after a restart. Kafka can't list
 // the groups of a partition without a leader.
-func TestListKeysWarnsOfALeaderlessPartitionOnlyIfTheQueryCoversThatPartition(t *testing.T) {
+func TestListKeysWarnsIfARequestedPartitionHasNoLeader(t *testing.T) {
 	s := newFakeCluster(t)
 	p := &s.topics[1].Partitions[1]
 	p.Leader, p.Replicas, p.ISR = kafkawire.NoNode, []int32{2}, []int32{2}

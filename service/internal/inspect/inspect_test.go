@@ -186,7 +186,7 @@ func TestBrokersAndInternalTopicsAreReadCorrectlyFromAHealthyCluster(t *testing.
 }
 
 // Before Kafka 2.8 (Metadata v10), a broker creates a missing internal topic if a Metadata request names it.
-func TestMetadataRequestsBeforeV10DoNotNameInternalTopics(t *testing.T) {
+func TestInspectorAvoidsAutoCreatingInternalTopicsOnOldKafka(t *testing.T) {
 	for v := kafkawire.Version(0); v <= 13; v++ {
 		s := newFakeCluster(t)
 		s.metadata = v

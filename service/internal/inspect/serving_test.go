@@ -14,7 +14,7 @@ import (
 // Broker 2 should lead a partition, but answers NOT_COORDINATOR for it and names broker 3 instead. If broker 2's own
 // Metadata shows a new leader, the partition must be reported as not checked. If broker 2 is still the leader, coordsvc
 // must assume a wrong partition count, and report the partition as healthy.
-func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
+func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

@@ -46,7 +46,7 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 // While the controller quorum is down, brokers can disagree about the broker list, so the pool may briefly drop a broker.
 // A request during that time fails without checking the broker, so coordsvc connects to it again later. The broker must
 // count as down if it refuses that connection, and otherwise stay not checked.
-func TestBrokerThatRejoinsThePoolDuringACallIsReportedDownOnlyIfUnreachable(t *testing.T) {
+func TestBrokerIsCheckedAgainAfterItRejoinsThePool(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

@@ -16,7 +16,7 @@ import (
 // Two requests to a coordinator time out, which could be the fault of the coordinator or of the network. If the broker
 // answers a Metadata request between the two timeouts, the network works, so askTwice must blame the coordinator. Without
 // that response, askTwice must not blame it.
-func TestTimeoutsAreBlamedOnTheCoordinatorOnlyIfTheNetworkWorks(t *testing.T) {
+func TestNetworkTimeoutsAreNotBlamedOnTheBroker(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {

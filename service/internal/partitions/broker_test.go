@@ -79,7 +79,7 @@ func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice strin
 	return b, b.Advice + e.Outage(nil).Advice()
 }
 
-func TestBrokerFailuresAreDiagnosedWithAStateACauseAndAdvice(t *testing.T) {
+func TestEachBrokerFailureGetsTheRightDiagnosis(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
 			b, advice := c.diagnose(reply, c.quorum)

@@ -84,7 +84,7 @@ func TestExceedingTheMemoryLimitCancelsACallUnlessTheDataIsOptional(t *testing.T
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestListRPCsAndOtherRPCsHaveSeparateLimitsOnTheNumberOfLargeResults(t *testing.T) {
+func TestLargeListCallsDoNotBlockOtherCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)

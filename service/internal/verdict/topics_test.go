@@ -251,7 +251,7 @@ func TestOkToStopAdvisesStoppingFewerBrokersInsteadOfAddingIgnoreFlags(t *testin
 	}
 }
 
-func TestStoppingABrokerIsUnsafeAfterTheOffsetsTopicWasResized(t *testing.T) {
+func TestOkToStopSaysUnsafeIfTheOffsetsTopicGainedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
@@ -313,7 +313,7 @@ func TestOkToStopListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
-func TestSuggestedIgnoreTopicFlagOmitsTopicNamesWithSpecialCharacters(t *testing.T) {
+func TestAdviceNeverPutsAnUnsafeTopicNameInACommand(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
@@ -325,7 +325,7 @@ func TestSuggestedIgnoreTopicFlagOmitsTopicNamesWithSpecialCharacters(t *testing
 // coordsvc's authorization policy can hide a topic's name from the caller. If --ignore-topic patterns matched such a
 // topic, the caller could guess the name by watching the verdict change. So the patterns "secret" and "s*" don't ignore
 // the hidden topic "secret". The pattern "*" does, because it reveals nothing about the name.
-func TestIgnoreTopicPatternsDoNotRevealTopicNamesThatTheAccessPolicyHides(t *testing.T) {
+func TestCallerCannotUseWildcardsToGuessHiddenTopicNames(t *testing.T) {
 	ask := func(pattern string) *Report {
 		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
 			c.options.MaySee = func(topic string) bool { return strings.HasPrefix(topic, "public") }

@@ -208,7 +208,7 @@ func TestOkToStopSaysWhetherGroupsWouldKeepAWorkingCoordinator(t *testing.T) {
 	})
 }
 
-func TestOkToStopPredictsWhichGroupsMoveLoseTheirCoordinatorOrCannotCommit(t *testing.T) {
+func TestOkToStopPredictsTheImpactOnConsumerGroups(t *testing.T) {
 	type row struct {
 		fate            partitions.Fate
 		next            int32
