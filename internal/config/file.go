@@ -54,7 +54,7 @@ func personalFile(environ []string) string {
 	return filepath.Join(folder, "coordsvc", "config.yaml")
 }
 
-// readFile returns the content of a file of at most limit bytes.
+// readFile returns a file's content. It fails if the file is larger than limit bytes.
 func readFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
 	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {

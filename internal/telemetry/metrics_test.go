@@ -30,8 +30,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Unlike the server's other limits, limits.max-waiting-keys is enforced by service.Finder. A call that exceeds this limit
-// must still get the same kind of error, and be counted in the same metric, as a call that exceeds any other limit.
+// service.Finder, not the server, enforces limits.max-waiting-keys. A call that exceeds this limit must still get an error
+// that names the setting, and be counted in coordsvc_limits_met_total.
 func TestLookupWithMoreKeysThanTheQueueLimitIsRefusedAndCountedInAMetric(t *testing.T) {
 	r := start(t, options{finder: service.FinderConfig{MaxWaitingKeys: 2}})
 	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}})

@@ -16,7 +16,8 @@ import (
 // changeTimeout is how long Kafka may take to make a change, or to react to a fault.
 const changeTimeout = 30 * time.Second
 
-// administer sends a request to the controller. It retries until check accepts the response.
+// administer sends an admin request to the broker that Metadata names as the controller. With KRaft, that broker forwards
+// the request. administer retries until check accepts the response, or changeTimeout has passed.
 func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check func(Response) error) error {
 	return eventually(changeTimeout, func() error {
 		l, err := metadataAt(c.upToDateBroker())

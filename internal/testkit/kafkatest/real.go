@@ -396,8 +396,8 @@ func (b *Broker) Kill() {
 // Stop performs a controlled shutdown, in which the broker first hands over the leadership of its partitions.
 func (b *Broker) Stop() error { return b.StopWithin(stopGrace) }
 
-// StopWithin is Stop with a time limit. If the broker is still running after the grace period, StopWithin kills it and
-// returns an error.
+// StopWithin is like Stop, but waits for the given grace period instead of stopGrace. If the broker is still running then,
+// StopWithin kills it and returns an error.
 func (b *Broker) StopWithin(grace time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
