@@ -142,8 +142,9 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. The flags for settings, such as --kafka-brokers, are so numerous that
-// they slow kong down. So newCLI tries to add them only to the command that the first word names.
+// newCLI returns the command definitions for kong. If words[0] names a command that takes flags for settings, such as
+// --kafka-brokers, only that command gets those flags, because they are numerous enough to slow kong down. Otherwise all
+// such commands get them.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){

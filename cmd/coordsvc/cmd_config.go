@@ -80,8 +80,8 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 
 	entries := t.terminal.Entries()
 
-	// Add the settings that the user has given in the sections "lookup" and "kafka". The kafka section is irrelevant when
-	// the commands go through a service.
+	// Also show the settings that the user has given in the section "lookup". Show those in the section "kafka" only if the
+	// commands connect to Kafka directly, instead of through a coordsvc server.
 	for _, e := range t.Entries() {
 		used := e.Section() == "lookup" || e.Section() == "kafka" && !t.isService() && e.Cluster == t.Cluster
 		if used && e.Origin.Source != config.SourceDefault {

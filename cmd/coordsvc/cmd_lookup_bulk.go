@@ -91,8 +91,8 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	return failed, nil
 }
 
-// notAsked is the error for keys that were never sent, because the first call showed that the Kafka node doesn't support
-// FindCoordinator.
+// notAsked is the error for the keys that a bulk lookup skips when its first call shows that the Kafka node doesn't
+// support FindCoordinator.
 var notAsked = &coordsvcv1.LookupError{Reason: kafkawire.ErrUnsupportedVersion.Name(), Message: "coordsvc did not look up this key, because all keys before it failed"}
 
 // failFirstCall ends a lookup whose first call failed for all keys. It prints the results if b.printEveryKey is set, and
@@ -116,9 +116,9 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is how many keys a batch must have before [bulkLookup.ask] retries the failed ones. A large batch can time out
-// even on a healthy cluster. Brokers before Kafka 3.0 take only one key per request, and a new cluster must first create
-// its internal topic.
+// manyKeys is the smallest batch size at which [bulkLookup.ask] retries failed keys. A large batch can time out even on a
+// healthy cluster, because brokers before Kafka 3.0 take only one key per request, or because a new cluster must first
+// create its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// rejectForgottenDemo returns an error if the answer comes from the simulated cluster of "coordsvc demo", although the
-// settings also name another cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset that
-// variable, a script could check the simulated brokers, find them healthy, and then restart real ones.
+// rejectForgottenDemo returns an error if the answer comes from "coordsvc demo", but the user probably meant another
+// cluster that the settings name. The demo tells users to export COORDSVC_SERVER. If they forget to unset that variable, a
+// script could find the simulated brokers healthy, and then restart real ones.
 func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
 	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
 		return nil
@@ -51,8 +51,8 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the command's address could be a forgotten setting from trying "coordsvc demo". That is
-// possible for any service URL. Broker addresses are suspect only if they come from an environment variable.
+// mayBeLeftOver reports whether the command's address could be left over from a run of "coordsvc demo". It is true for any
+// service URL, and for broker addresses that come from an environment variable.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

@@ -14,8 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The reasons are sorted worst first, and the headline should already cover those that share the first reason's
-		// verdict. Mention each less severe reason in an "Also:" line.
+		// The reasons are sorted worst first, and the headline stands for those with the worst verdict. Add an "Also:" line
+		// for each of the others.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}

@@ -113,12 +113,13 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". Such an ACL locks out other clients
-// if the brokers have allow.everyone.if.no.acl.found=true. Print the Command only with a warning about that, such as the
-// one in the gap's Cause.
+// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". That ACL would lock out other
+// clients if the brokers have allow.everyone.if.no.acl.found=true. So the Command must be printed together with a warning.
+// The gap's Cause contains one.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
 
-// gapText formats a gap as "fact: cause", like the entries of the API's field not_seen.
+// gapText describes something that coordsvc could not check. It uses the form "fact: cause", like the entries of the API's
+// field not_seen.
 func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
