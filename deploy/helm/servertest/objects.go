@@ -120,8 +120,9 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits for Pod events, which arrive with a delay. For example, after one of 3 ready Pods is deleted, seen(ctx, 2)
-// waits until the watch has counted 2 or fewer ready Pods. The watch starts counting once all Pods are ready.
+// seen waits up to 30 seconds for Pod events, which arrive with a delay. For example, after one of 3 ready
+// Pods is deleted, seen(ctx, 2) waits until the watch has counted 2 or fewer ready Pods. The watch starts
+// counting once all Pods are ready.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
@@ -133,8 +134,8 @@ func (w *watch) seen(ctx context.Context, few int) error {
 	})
 }
 
-// stop ends the watch, and returns the lowest number of ready Pods and the highest number of existing Pods. Ready Pods are
-// counted from the first time that all were ready. If that never happened, the first result is -1.
+// stop ends the watch. fewest is the lowest number of ready Pods since they were first all ready, or -1 if they never
+// were. most is the highest number of Pods that existed at the same time.
 func (w *watch) stop() (fewest, most int, err error) {
 	select {
 	case <-w.done:

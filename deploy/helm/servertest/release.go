@@ -67,7 +67,8 @@ func serviceAccounts(objects string) string {
 	return strings.Join(accounts, "\n---\n")
 }
 
-// warnings returns the API server's warnings in the output of Helm or kubectl as an error, or nil if there are none.
+// warnings returns an error that lists the API server's warnings, or nil if there are none. It finds them in the output of
+// Helm or kubectl.
 func warnings(out output) error {
 	var told []error
 	for line := range strings.Lines(out.stderr) {
