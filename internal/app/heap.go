@@ -13,8 +13,9 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent is the highest useful GC percentage (GOGC). Go lets even a tiny heap grow to 4 MiB at 100%, and to 16 MiB
-	// at 400%. That already equals heapRoom, so a higher percentage would only waste memory.
+	// maxGCPercent is the highest useful GC percentage (GOGC). Go's minimum heap size is 4 MiB at 100%, and
+	// grows in proportion to the percentage. At maxGCPercent, the minimum equals heapRoom, so a higher
+	// percentage would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 
@@ -31,8 +32,8 @@ func keepHeapRoom() (stop func()) {
 	return func() { c.stopped.Store(true) }
 }
 
-// collections is the helper of keepHeapRoom that adjusts the GC percentage after each garbage collection. To notice a
-// collection, it creates an unreachable object with a finalizer. Go runs that finalizer after the next collection.
+// collections is a helper that adjusts the GC percentage after each garbage collection, on behalf of keepHeapRoom. It
+// detects the next collection by setting a finalizer on an unreachable object.
 type collections struct{ stopped atomic.Bool }
 
 func (c *collections) adjustAfterNextGC() {

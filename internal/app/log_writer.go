@@ -69,7 +69,8 @@ func (p *pacedWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// write writes the buffered lines, and waits for at most logStuckAfter. The caller holds p.mu.
+// write sends the buffered lines to p.w. If that takes longer than logStuckAfter, it sets p.stuck and returns, while the
+// output continues in the background. The caller holds p.mu.
 func (p *pacedWriter) write() {
 	lines := p.buffered.Bytes()
 	if len(lines) == 0 {

@@ -68,8 +68,8 @@ func principalOfCertificate(secure func() *tls.Config) string {
 	return "User:" + subject.String()
 }
 
-// trackTokenPrincipal wraps sasl.Credential to see each OAuth token. It returns a function that reports the principal in
-// the latest token.
+// trackTokenPrincipal returns a function that reports the principal in the latest OAuth token. To learn of new tokens, it
+// replaces sasl.Credential with a wrapper.
 func trackTokenPrincipal(sasl *pool.SASL) func() string {
 	var last atomic.Value
 	credential := sasl.Credential
