@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// Config says who may call. The zero Config accepts every caller.
+// Config says which clients may call coordsvc. The zero Config accepts every caller.
 type Config struct {
 	// Certificates reports whether the TLS handshake requires a client certificate.
 	Certificates bool
