@@ -74,9 +74,9 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner is the user name or client id that the secret belongs to, and ownerSetting names its setting, such as
-	// kafka.sasl.username. The owner is read only at startup. So if the Kafka properties file later names someone else,
-	// coordsvc refuses to reload the secret from that file.
+	// owner is the user name or client id that the secret belongs to, as read at startup. ownerSetting is the setting that
+	// it came from, such as kafka.sasl.username. If the secret is in the Kafka properties file and the owner in that file
+	// changes, coordsvc refuses to reload the secret.
 	ownerSetting, owner string
 }
 
@@ -97,8 +97,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// The secret has a file of its own, so a mistake in the Kafka properties file must not block reloading it. Empty
-		// settings keep loadReloadable from reading the properties file.
+		// The secret is in a separate file, which should reload even if the Kafka properties file has a mistake. So give
+		// loadReloadable an empty config.Kafka, which names no properties file to read.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// This call adds g to refreshTokens before g's first request. Another cluster with the same refresh token may use it
-	// first, and get a replacement from the endpoint. The entry for g keeps that replacement available, even if the other
-	// cluster's token file changes.
+	// Register the refresh token now, before the first token request. Another cluster may use the same token first and get a
+	// replacement for it. Registering ensures that g gets that replacement too, even if the other cluster's token file
+	// changes in the meantime.
 	g.sharedRefreshToken()
 	return g, nil
 }
