@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// givenNameAfter is how long coordsvc waits for DNS to expand a broker's short host name, such as kafka1. After that,
-// it asks the KDC for a principal with the short name.
+// givenNameAfter limits the wait for DNS to expand a broker's short host name, such as kafka1, to a fully qualified name.
+// If DNS takes longer, coordsvc tries the short name in the broker's Kerberos principal.
 const givenNameAfter = 2 * time.Second
 
 // namesOf returns the host names that a broker's principal may have, the most likely name first. The sequence is lazy,

@@ -66,8 +66,8 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// A refusal from the primary is final, so with this order a wrong key counts as only one failed login. Don't copy kinit,
-	// which asks a replica and then retries on the primary, and so causes two.
+	// With the primaries first, a wrong key counts as only one failed login, because a primary's refusal is final. The order
+	// that kinit uses would cause two failed logins: one on a replica, and another when it retries on the primary.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

@@ -38,8 +38,8 @@ func (p principal) isValid() bool {
 	return isPrintable(p.name) && isPrintable(p.realm)
 }
 
-// parsePrincipal parses name@REALM, and uses defaultRealm, which may be empty, if text has no realm. It returns the
-// zero principal for "".
+// parsePrincipal parses name@REALM. If text has no realm, the result gets defaultRealm, even an empty one. An empty text
+// gives the zero principal.
 func parsePrincipal(text, defaultRealm string) principal {
 	if at := strings.LastIndex(text, "@"); at >= 0 {
 		return principal{text[:at], text[at+1:]}
@@ -168,15 +168,15 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		return key, nil
 	}
 
-	// The KDC has not seen a wrong key, so it has not counted a failed login. This error therefore doesn't start the pause
-	// that protects the account from a lockout (see refusalPause).
+	// This error doesn't make coordsvc pause its logins (see refusalPause). The KDC has not seen a wrong key, so it has
+	// counted no failed login toward a lockout.
 	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
 	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
 		k.owner, name, keytabSetting)
 }
 
-// types returns the encryption types to offer the KDC in a login. The KDC encrypts its reply with the first offered type
-// for which it has a key. So the types of the keytab's keys come first. The other AES types follow, because the KDC may
+// types returns the encryption types to offer the KDC in a login. The types for which the keytab has a key come first,
+// because the KDC encrypts its reply with the first type that it can use. The other AES types follow, because the KDC may
 // use them for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32

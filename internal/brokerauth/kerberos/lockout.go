@@ -12,20 +12,20 @@ import (
 // locks out every other program that uses it.
 
 // refusalPause is how long coordsvc waits before it retries a key that the KDC has refused. A typical KDC locks the
-// account after five failed logins, but resets the count after 30 minutes without a failure. The pause is long enough to
-// leave such a gap even if three coordsvc instances share the account.
+// account after five failed logins, but resets the count after 30 minutes without a failure. With this pause, the count is
+// reset even if three coordsvc instances share the account.
 const refusalPause = 2 * time.Hour
 
-// A loginHistory records the last time that a KDC refused a login with a Kerberos key from the keytab. coordsvc then
-// doesn't use that key for a while (see refusalPause), so that the KDC doesn't lock the account.
+// A loginHistory records when a KDC last refused one of the keytab's keys. After a refusal, coordsvc doesn't log in with
+// that key for a while (see refusalPause), so that the KDC doesn't lock the account.
 type loginHistory struct {
 	mu        sync.Mutex // held during a login, so that the next login sees whether the key was refused
 	refusal   error      // nil unless the KDC has refused the key
 	refusedAt time.Time
 }
 
-// loginHistories maps the digest of a key to its *loginHistory. It is global, because several clusters may use the same
-// key.
+// loginHistories holds each *loginHistory, indexed by a digest that [loginHistoryOf] computes. It is global, because
+// several clusters may log in with the same Kerberos keys.
 var loginHistories sync.Map
 
 // loginHistoryOf returns the loginHistory for logins with the Kerberos keys k at the given KDCs, and creates the history
