@@ -52,8 +52,8 @@ type inputs struct {
 }
 
 // config returns the AWS SDK's configuration, which all connections share. It reloads the configuration when the AWS
-// config files change, because the SDK would cache the access keys from a file forever. The first non-empty region that a
-// caller passes becomes the SDK's default region.
+// config files change. Otherwise the SDK would keep using the old access keys from those files forever. The first
+// non-empty region that a caller passes becomes the SDK's default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -238,7 +238,7 @@ func explain(err error, route string) error {
 	case errors.As(err, &refused):
 		return fmt.Errorf("AWS refused to issue credentials; check the IAM role and its trust policy: %s: %s", refused.ErrorCode(), refused.ErrorMessage())
 	case errors.As(err, &request) && request.Service() == imds.ServiceID:
-		// The SDK tries the EC2 metadata service last, so it has found no credentials anywhere else.
+		// The SDK tries the EC2 metadata service last, so an error from that service means that no credentials were found.
 		return fmt.Errorf("found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: %w", err)
 	case proxy != nil:
 		return fmt.Errorf("cannot get AWS credentials: %w", proxy)
