@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// The pause after a failure doubles from minPause to maxPause.
+	// The pause is minPause after the first failure. Each further pause is twice as long, up to maxPause.
 	minPause = time.Second
 	maxPause = 10 * time.Second
 	// maxRetryAfter limits the pause that a service can ask for, because coordsvc can't notice a recovery while it pauses.
@@ -26,7 +26,8 @@ type Backoff struct {
 	until time.Time
 }
 
-// Err returns the last error while a pause lasts, and nil if the caller may send a request to the service.
+// Err returns nil if the caller may send a request to the service now. During the pause that follows a failed attempt (see
+// [Backoff.Fail]), it returns that attempt's error.
 func (b *Backoff) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,8 +44,9 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause of at least retryAfter. Pass the wait that the service asked for (see
-// [RetryAfter]), or 0 if it asked for none. Fail returns err, with a note added if retryAfter exceeds the usual pause.
+// Fail records a failed attempt, and starts a pause of at least retryAfter. retryAfter is the delay that the server
+// requested (see [RetryAfter]), or 0 if it requested none. Fail returns err, and adds a note to it if retryAfter is longer
+// than the usual pause.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
