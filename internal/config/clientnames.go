@@ -25,8 +25,9 @@ var sameInClient = []string{
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records the name that a setting has in the user's Kafka client file, for use in messages. It does so only
-// if the setting's path ends in "-file" or is in sameInClient. The argument "file" is a phrase such as "the JAAS file".
+// noteClientName records what the user's Kafka client file calls a setting, so that messages can use that name. It skips
+// settings whose path neither ends in "-file" nor is in sameInClient. The last argument describes the client file, as in
+// "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)

@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress keeps renamePaths from mistaking an address in a message for a setting. For example, kafka.proxy is a
-// setting, but kafka.proxy.example and kafka.proxy:9092 are addresses. The pattern matches the start of such a suffix.
+// restOfAddress matches text that continues a host name or adds a port. It lets renamePaths tell the setting kafka.proxy
+// from the addresses kafka.proxy.example and kafka.proxy:9092.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -195,8 +195,8 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
 	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
-		// The flags --kafka-brokers and --kafka-properties-file apply to the top-level kafka section. Treat every other value
-		// as the named cluster's own.
+		// Skip the flags --kafka-brokers and --kafka-properties-file, which apply to the top-level kafka section and not to a
+		// named cluster.
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}
@@ -272,9 +272,9 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns the mistakes in a named cluster's settings, as joined *Error values. A command that uses only one cluster
-// (Sources.OneCluster) must not fail because of the others, so [Load] leaves these mistakes to Check. For other commands,
-// Load reports them itself.
+// Check returns the mistakes in this named cluster's settings that [Load] did not report, as joined *Error values. Load
+// leaves them to Check if Sources.OneCluster is set, so that a command that uses one cluster doesn't fail because of a
+// mistake in another.
 func (l *Loaded) Check() error {
 	if l.mistakes == nil && l.checkDeferred {
 		l.checkDeferred = false // checkKafka must run only once, because it strips the protocol from the brokers

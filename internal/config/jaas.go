@@ -11,9 +11,8 @@ import (
 
 const jaasFile = "kafka.sasl.jaas-file"
 
-// addJAAS reads the JAAS file, if one is set, and adds its settings with the lowest precedence. valuesByPath holds the
-// values found so far, and receives the new ones. The last argument is the parsed properties file, or an empty File if
-// there is none.
+// addJAAS reads the JAAS file, if one is set, and adds its settings to valuesByPath with the lowest precedence. It skips
+// the JAAS file if the properties file has sasl.jaas.config. If there is no properties file, pass an empty File.
 func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfile.File) []error {
 	named := valuesByPath[jaasFile]
 	if named == nil {
@@ -45,8 +44,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file has security.protocol, the JAAS file must not turn on GSSAPI. To detect that config, look for
-	// kafka.tls.enabled, which package clientfile derives from every valid security.protocol.
+	// Don't let the JAAS file turn on GSSAPI if the properties file has security.protocol. Package clientfile turns every
+	// valid security.protocol into a value for kafka.tls.enabled, so test for that value.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

@@ -23,7 +23,7 @@ type Limit struct {
 	// Syntax describes the form of the value, for example host:port.
 	Syntax string
 
-	// words maps alternative words, in lower case, to the values in OneOf.
+	// words maps each synonym, in lower case, to the value in OneOf that it stands for.
 	words map[string]string
 	// separators holds the characters at which a list setting is split into entries. A value that is not a YAML list is also
 	// split at commas and line breaks.
@@ -176,8 +176,8 @@ func oneLine() Limit {
 	}}
 }
 
-// holdsUser reports whether a URL may contain a user name or a password, in which case it must never be printed. It
-// works for invalid URLs too.
+// holdsUser reports whether a URL may contain a user name or a password. It also works for an invalid URL. If the result
+// is true, never print the URL.
 func holdsUser(text string) bool {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {

@@ -30,9 +30,9 @@ type Sources struct {
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
-	// OneCluster is true if the command uses only one cluster. Load then doesn't report invalid or contradictory values
-	// in the clusters section, so that an unrelated cluster's values can't stop the command. [Loaded.Select] and
-	// [Loaded.Check] report them for the chosen cluster instead.
+	// OneCluster is true if the command uses only one cluster, and so must not fail because of mistakes in the others. Load
+	// then doesn't report invalid or contradictory values in the clusters section. Instead, [Loaded.Select] and
+	// [Loaded.Check] report those of the chosen cluster.
 	OneCluster bool
 	// Ignore lists the sections that the command doesn't use, for example kafka. Load skips their values.
 	Ignore []string
@@ -68,8 +68,8 @@ type Loaded struct {
 // Redacted replaces the value of a secret.
 const Redacted = redact.Mark
 
-// Load reads the settings. The returned error joins one *Error per mistake in the settings. Even if there are mistakes,
-// Load returns the valid settings, so that a command can print both.
+// Load reads the settings. If they have mistakes, it returns an error that joins one *Error per mistake. It still returns
+// the valid settings, so that a command can print them along with the mistakes.
 func Load(sources Sources) (*Loaded, error) {
 	return load(table, sources)
 }

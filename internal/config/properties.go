@@ -50,8 +50,8 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	}
 	file, wrong := clientfile.Read(path, text)
 	if wrong == nil {
-		// Environment variables apply only if the OAuth login is otherwise incomplete. Pass the named clusters too, because
-		// their settings may complete the login.
+		// If the OAuth login is incomplete, read the file again with the environment variables that override its options. The
+		// settings of the named clusters also count toward a complete login.
 		if l.Kafka.Variables = l.variablesFor(file, valuesByPath, clusters); l.Kafka.Variables != nil {
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
@@ -102,8 +102,8 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// Ignore a group of settings only if the file has the group's first setting. For example, a file with a user name but
-		// no password can still get its password from a flag.
+		// The first setting in a group is usually the secret. If the file doesn't have it, keep the file's other settings of
+		// that group. For example, the user name can come from the file, and the password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
@@ -111,8 +111,8 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 		}
 	}
 	// If the user chooses a keytab or ticket cache, for example with a flag, ignore the client file's conflicting Kerberos
-	// settings. Don't add kerberosPrincipal to this list. A user who gives only a principal still needs the client file's
-	// keytab, or the login would use the default ticket cache.
+	// settings. Don't add kerberosPrincipal to the list below. If the user gives only a principal, the client file's keytab
+	// must still apply. Otherwise the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -121,9 +121,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables that should override OAuth options in the properties file. Strimzi's
-// client always applies such variables. coordsvc applies them only if the login settings are otherwise incomplete, so that
-// a variable can't break a working login. It adds a warning for each variable that it ignores for this reason.
+// variablesFor returns the environment variables that should override OAuth options in the properties file. If the login
+// settings are complete without them, it warns about each variable and returns nil. Strimzi's client always applies such
+// variables, but coordsvc doesn't let them break a working login.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
@@ -152,9 +152,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret copies a secret out of a properties file that can be read only once, such as a pipe. Normally
-// kafka.sasl.password-file names the properties file itself, so that the password can be reloaded from there. inlineSecret
-// turns such a setting into kafka.sasl.password, or returns it unchanged if it has no inline counterpart.
+// inlineSecret copies a secret out of a properties file that can be read only once, such as a pipe, because the secret
+// can't be reloaded from there. For example, it replaces the setting kafka.sasl.password-file with kafka.sasl.password. It
+// returns a setting unchanged if it has no such counterpart.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -27,8 +27,8 @@ func (s *Setting) old() *Setting {
 	return &old
 }
 
-// adoptOldName handles a setting that the user set under its old name. It copies the setting's values to the current
-// name, and adds a warning. Using both names is a mistake, because coordsvc would have to guess which value is meant.
+// adoptOldName accepts a renamed setting under its old name: it copies the values to the current name, and adds a warning.
+// It returns an error if the user set both names, because coordsvc would have to guess which value is meant.
 func (l *Loaded) adoptOldName(s *Setting, given map[string][]located) []error {
 	old := given[s.Formerly]
 	if s.Formerly == "" || old == nil {

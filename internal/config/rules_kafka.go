@@ -156,8 +156,8 @@ func (l *Loaded) checkTokenEndpoint(broken brokenRule, unused func([]string, str
 	}
 }
 
-// needs checks that one setting (path) is used only together with another (other), and reports a mistake if not. A setting
-// counts as used if it differs from its default.
+// needs reports a mistake if the setting "path" is used without the setting "other". A setting counts as used if it
+// differs from its default.
 func (l *Loaded) needs(broken brokenRule, path, other string) {
 	if l.isNonDefault(path) && !l.isNonDefault(other) {
 		broken(path, "it needs %s", other)

@@ -16,8 +16,8 @@ import (
 func JSONSchema() string { return jsonSchema(table) }
 
 // FileSchema returns the text of docs/coordsvc.schema.json: [JSONSchema] plus the settings of the command-line client. The
-// Helm chart must not use this wider schema. If a user forgot to indent the service's auth.token-file, the schema would
-// accept the line as the client's top-level token-file.
+// Helm chart must use JSONSchema instead, because the client's settings can hide a mistake. For example, if
+// auth.token-file is not indented, it passes as the client's top-level token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

@@ -63,8 +63,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
 	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
-		// A key without a value may be the rest of a password, so be stricter. To be shown, the key must both resemble a known
-		// key and look like a name.
+		// A key without a value may really be the tail of a password. So show it only if it resembles a known key and also
+		// looks like a name.
 		return !known || !redact.IsName(key)
 	}
 	return !known && !redact.IsName(key)
@@ -96,14 +96,14 @@ func (s *Setting) hasKerberosType() bool { return s.Path == kerberosKeytab || s.
 
 const continuesOnNextLine = "the value continues on the next line, which is not shown; check the indentation, or put the value in quotes"
 
-// hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
-// setting s, and handles two cases.
+// hideSecret keeps a secret out of the output if the user has put it in the wrong place. Call it after assigning the raw
+// value v to the setting s. It handles the two mistakes below.
 //
 // A user may paste a secret where a file path belongs. If no such file exists and the value may be a secret, hideSecret
 // overwrites the setting with redacted text that errors can safely show.
 //
-// YAML can append a line that is indented too far, such as "password: hunter2", to the previous setting's unquoted value.
-// So hideSecret makes [Loaded.Entries] show only the first line of an unquoted value.
+// A user may also indent a line such as "password: hunter2" too far. YAML can then treat that line as part of the unquoted
+// value above it. So hideSecret makes [Loaded.Entries] show only the first line of an unquoted value.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

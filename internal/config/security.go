@@ -1,8 +1,8 @@
 package config
 
-// A need is a rule that one setting requires another. For example, tls.enabled requires tls.cert-file. If
-// the first setting is in use (given) and its requirement isn't met (missing), checkSecurity reports an
-// error with the text in reason.
+// A need says that one setting requires another, as tls.enabled requires tls.cert-file. The field `given` is true if the
+// setting is in use, and `missing` is true if its requirement isn't met. If both are true, checkSecurity reports `reason`
+// as an error.
 type need struct {
 	setting string
 	given   bool

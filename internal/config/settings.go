@@ -67,8 +67,8 @@ type KafkaSASL struct {
 	Kerberos     KafkaKerberos
 }
 
-// KafkaKerberos holds the settings of the GSSAPI mechanism. Most empty fields fall back to the Kerberos defaults. But if
-// KeytabFile is empty, coordsvc uses the default keytab only if UseDefaultKeytab is set.
+// KafkaKerberos holds the settings of the GSSAPI mechanism. Most empty fields fall back to the Kerberos defaults. An empty
+// KeytabFile does so only if UseDefaultKeytab is set.
 type KafkaKerberos struct {
 	ServiceName      string
 	DomainName       string
@@ -110,7 +110,7 @@ type KafkaAWS struct {
 	RoleSessionTokenFile    string
 }
 
-// Pool has the limits of the connections to each broker.
+// Pool holds the settings that limit the pool of connections to the brokers.
 type Pool struct {
 	MaxConnectionsPerBroker int
 	MaxIdleTime             time.Duration

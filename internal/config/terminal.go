@@ -38,7 +38,8 @@ type Terminal struct {
 
 const allowPlainToken = "allow-plain-token"
 
-// terminalTable lists the settings in [Terminal]. Its rows fill in only the fields that fromFile and fromEnviron need.
+// terminalTable lists the settings of the command-line client (see [Terminal]). Most fields of each Setting are left
+// empty, because fromFile and fromEnviron don't need them.
 var terminalTable = func() (rows []*Setting) {
 	for _, path := range []string{"server", "token", "token-file", "ca-file", "cert-file", "key-file", "cluster"} {
 		rows = append(rows, &Setting{Path: path, Secret: path == "token", field: func(*Settings) any { return new(string) }})
@@ -67,9 +68,9 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// The service ignores the client's settings, so finding one in the service's configuration (listens is true) can cause a
-// warning. For example, a user who forgets to indent token-file under "auth" would otherwise not notice that the service
-// has no authentication.
+// listens is true if the configuration is for the service, which ignores these settings. keepTerminal then warns about
+// those that look like a mistake. For example, a user who forgets to indent token-file under "auth" would otherwise not
+// notice that the service has no authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
@@ -141,8 +142,8 @@ func strongest(values []located) *Terminal {
 }
 
 // chooseServerOrBrokers decides whether a command queries a coordsvc service (t.Server) or connects to Kafka directly
-// (kafka.brokers). If both settings are given, the one with the higher precedence wins, such as a flag over a file. It
-// then clears the settings in t that don't apply.
+// (kafka.brokers), and clears the settings in t that don't apply. If both are given, the usual precedence decides. For
+// example, a flag wins over a file.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
