@@ -92,15 +92,17 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a secret or a certificate that is written in the properties file. It saves the text
-// for [File.Text], and reports whether the file has the config.
+// setInline fills the coordsvc setting at path from a client config whose value is itself a secret or a certificate. It
+// saves that value for [File.Text]. The remaining arguments are alternative names for the config, and the result reports
+// whether one of them was found.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
 		t.file.texts[path] = e.value
 
-		// A setting such as kafka.sasl.password-file needs a file name, so give it the name of the properties file itself.
-		// coordsvc recognizes that name, and reloads just this secret or certificate from the file (see [File.Text]).
+		// The value is inline, but a setting such as kafka.sasl.password-file expects a file name. So point the setting at the
+		// properties file itself. coordsvc recognizes this case, and reloads only the inline value from that file (see
+		// [File.Text]).
 		t.set(path, t.path, e)
 	}
 	return ok
@@ -116,9 +118,8 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute makes a path absolute, so that errors show where the file was expected. A value that may be a secret, given by
-// mistake, stays unchanged. With a directory in front, the secret could pass for a path and escape redaction (see
-// redact.Join).
+// absolute makes a path absolute, so that errors show where the file was expected. If the path may really be a secret that
+// was given by mistake, absolute returns it unchanged, so that it can still be recognized and redacted (see redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)

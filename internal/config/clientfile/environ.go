@@ -47,7 +47,7 @@ func (f *File) Variables(environ []string) []Variable {
 		// Skip a variable that only repeats the file's value. An empty endpoint identification algorithm is never skipped,
 		// because it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
-			// If the file lacks the option, also skip a variable that asks for what coordsvc does anyway.
+			// If the file doesn't set the option, also skip a variable whose value matches coordsvc's default behavior.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
 		}
@@ -55,8 +55,8 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables lets environment variables override the login module's options, if the file uses Strimzi's callback
-// handler. It saves the file's own values first, so that [File.Variables] can compare them with the environment.
+// useVariables overrides the login module's options with environment variables. It does nothing unless the file uses
+// Strimzi's callback handler. The original options are saved, because [File.Variables] compares the environment with them.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

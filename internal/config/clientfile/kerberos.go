@@ -63,8 +63,8 @@ func (t *translator) isTrue(names ...string) bool {
 	return isTrue
 }
 
-// warnWithout warns if an option, such as keyTab, is set but unused. The warning says to set enablingOption, such as
-// useKeyTab, to true.
+// warnWithout warns about an option that is set, but has no effect because enablingOption is not true. For example, keyTab
+// has no effect without useKeyTab=true.
 func (t *translator) warnWithout(name, enablingOption string) {
 	if t.has(option(name)) && !t.used[option(name)] {
 		t.used[option(name)] = true

@@ -1,6 +1,6 @@
 package clientfile
 
-// A dialect says which Kafka client knows a config: the Java client, librdkafka, or both.
+// A dialect says which Kafka clients accept a config name: the Java client, librdkafka, or both.
 type dialect int
 
 const (

@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes lists the config name prefixes of the features that matter for this file, such as "ssl." if TLS is on.
-	// Unused configs of other features don't need a warning.
+	// activePrefixes lists the prefixes of the config names that matter for this file, such as "ssl." if TLS is on. If
+	// coordsvc ignores a config that has none of these prefixes, no warning is needed.
 	activePrefixes []string
 }
 

@@ -72,16 +72,17 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the names to pass to [translator.find] for a user name or password in a file with sasl.jaas.config. The
-// arguments are the credential's Java name and its librdkafka name.
+// orSame chooses where to read a user name or password from, in a file that has sasl.jaas.config. first is the Java name
+// of the config, and second is its librdkafka name. The result, for [translator.find], includes second only if both
+// configs have the same value.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		// Both configs have the same value. Return both names, so that the librdkafka config gets no warning for being unused.
 		return []string{first, second}
 	}
 
-	// Ignore the librdkafka value, even if there is no Java value. Mixing the two could pair one client's user name with the
-	// other's password.
+	// Use only the Java config, even if it is not set. Falling back on the librdkafka config could pair a Java user name
+	// with a librdkafka password, or the other way around.
 	return []string{first}
 }
 

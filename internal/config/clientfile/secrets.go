@@ -19,8 +19,8 @@ var (
 	secretOption  = regexp.MustCompile(`(password|clientSecret|SecretAccessKey|SessionToken)\s*=`)
 )
 
-// runsIntoSecret reports whether an entry that should hold no secret has text such as "password=" in its value. That
-// happens if a line break or a quote is missing.
+// runsIntoSecret reports whether a secret seems to have ended up in the value of an ordinary entry, as when the value
+// contains "password=". That happens if a line break or a quote is missing.
 func runsIntoSecret(e entry) bool {
 	beforeQuery, _, _ := strings.Cut(e.value, "?") // a URL may have such names in its query
 	return (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery)) && !secretName.MatchString(e.key)
