@@ -64,8 +64,8 @@ func (t *brokerTable) HasBars() bool {
 	return slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Loads[0].keys+row.Loads[1].keys > 0 })
 }
 
-// EvenShares returns a text for the table's legend, such as "795 groups and 180 transactional ids". It says how many keys
-// each broker would have if the keys were spread evenly. The result is "" if the bars show no marker for that number.
+// EvenShares returns how many keys each running broker would have if the keys were spread evenly, as text for the table's
+// legend: "795 groups and 180 transactional ids". It returns "" if the bars have no marker for this average.
 func (t *brokerTable) EvenShares() string {
 	var counts []string
 	for column, kind := range listedKinds {

@@ -158,7 +158,7 @@ type handler struct {
 	origins http.CrossOriginProtection
 }
 
-// New returns the handler of the requests that Serves accepts.
+// New returns the console's HTTP handler. [Serves] reports which requests to pass to it.
 func New(api API, cfg Config) http.Handler { return &handler{api: api, cfg: cfg} }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {

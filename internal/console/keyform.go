@@ -28,9 +28,9 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys reads the distinct keys from the parameters "keys" and "key", and returns an error if their number exceeds the
-// limit. In a POST, each line is a key. In a GET, each parameter value is a key, and may contain line breaks. readKeys
-// stores the keys in p.params[field], so that links to this page include them.
+// readKeys fills the form with the keys from the HTTP parameters "keys" and "key", without duplicates. It returns an error
+// if there are more than limit. In a POST, each line is one key. In a GET, each parameter value is one key, even if it has
+// line breaks. The keys also go into p.params[field], so that links to this page include them.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds

@@ -158,8 +158,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 
 	switch {
 	// Leave out "Page x of y" if either number could be wrong. After a page token, x is unknown, because the token doesn't
-	// count the earlier pages. In a response with Gaps, y may be too high, because the total may include keys that this user
-	// may not see.
+	// count the earlier pages. If the response has Gaps, y can be too high, because the total can include keys that are
+	// hidden from this user.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

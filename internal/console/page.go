@@ -115,9 +115,8 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long a page waits for its API calls before it shows the user something. The top bar and the form are
-// then sent, and the result follows later. Calls that must not delay a page, such as the start page's ListBrokers call,
-// use slowAfter as their timeout.
+// slowAfter is how long a page waits for its API calls before it sends the top bar and the form ahead of the result. It is
+// also the timeout of calls that must not delay a page, such as ListBrokers on the start page.
 const slowAfter = 300 * time.Millisecond
 
 // askOrSendTop runs the screen's API calls, and returns their result. If the calls are still running after slowAfter, it

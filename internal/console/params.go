@@ -71,9 +71,9 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second later than ctx. The service needs that second to double-check the
-// cluster before it reports "safe to stop" or "healthy". To keep the second free for that purpose, the caller must also
-// limit the first check by setting the request's timeout to [verdictTimeout].
+// withExtraSecond returns a context that ends one second later than ctx. The service uses the extra second to double-check
+// a result of "safe to stop" or "healthy". Set the API request's timeout to [verdictTimeout], so that the service doesn't
+// spend that second on its other work.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

@@ -95,8 +95,9 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes describes what is wrong with the partitions. It spells out only the first partition's problem, in the form
-// "<affected partitions>: <problem>". The rest get a sentence such as "2 other partitions have a similar problem".
+// causes returns a text that says what is wrong with the partitions. It spells out only the first problem in the list,
+// after the names of the partitions that have it. The other partitions are just counted, as in "2 other partitions have a
+// similar problem" at the end of the text.
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

@@ -60,9 +60,9 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with the broker list filled in. The start page calls it after the health check,
-// instead of fetching the list first as other pages do, so that a slow ListBrokers can't delay the form. The list stays
-// empty if ListBrokers fails or takes longer than slowAfter.
+// withBrokers returns a copy of the page with the broker list filled in. It leaves the list unchanged if ListBrokers fails
+// or takes longer than slowAfter. The start page fetches the list only after the health check, so that a slow ListBrokers
+// can't delay the page's form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

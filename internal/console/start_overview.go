@@ -50,8 +50,8 @@ const (
 
 var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
 
-// overview builds the part of the start page that shows brokers, partitions and groups. It sends nothing to Kafka if the
-// earlier IsWhole call has already used up the page's timeout.
+// overview builds the part of the start page that shows brokers, partitions and groups. It combines the IsWhole response
+// with further API calls, which it skips if the page has run out of time.
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
@@ -140,8 +140,7 @@ func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole
 	return tiles
 }
 
-// reasonStates gives the state that the page shows for a broker with a problem. The map's keys are the names of reasons in
-// an IsWhole response.
+// reasonStates maps the name of a reason in an IsWhole response to the [mark] that the page shows for an affected broker.
 var reasonStates = map[string]mark{
 	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},

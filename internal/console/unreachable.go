@@ -30,8 +30,8 @@ func allDown(list *coordsvcv1.ListBrokersResponse) bool {
 	return !slices.ContainsFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetState() != coordsvcv1.BrokerState_BROKER_STATE_DOWN })
 }
 
-// emptyFormAnswer returns the [answer] that a page shows before the user has filled in its form. It returns an error if
-// the cluster is unreachable.
+// emptyFormAnswer returns the [answer] to show while the page's form is still empty, or an error if the cluster is
+// unreachable.
 func (p *page) emptyFormAnswer(headline, text string) (*answer, error) {
 	if p.isUnreachable() {
 		return nil, errUnreachable

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// This file contains the code that the ok-to-stop page and the start page share. They show the results of OkToStop and
-// IsWhole, which have the same structure, and which are both called verdicts.
+// This file has the shared code for showing a verdict, which is the result of OkToStop or of IsWhole. Both results have
+// the same structure. The ok-to-stop page shows the first, and the start page shows the second.
 
 type verdictRequest interface {
 	GetNodeIds() []int32
