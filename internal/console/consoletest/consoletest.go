@@ -26,8 +26,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// These are the bearer tokens of two callers. token:oncall may see all keys and topics, and token:billing may see only
-// the keys that start with "billing-".
+// These are the bearer tokens of two callers. OnCall gives access to all keys and topics. Billing gives access to the keys
+// that start with "billing-", and to no others.
 const (
 	OnCall  = "oncall-0123456789abcdef0123456789abcdef"
 	Billing = "billing-0123456789abcdef0123456789abcdef"
