@@ -165,8 +165,8 @@ func playRedpanda(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// playKafka27 edits the ApiVersions response, so that the brokers look like Kafka 2.7 to coordsvc. Kafka 2.7 has no
-// controller quorum. Kafka 2.7 also enforces min.insync.replicas even for a partition that has fewer replicas than that.
+// playKafka27 edits the ApiVersions response, so that the brokers look like Kafka 2.7. coordsvc should then assume that
+// there is no controller quorum, and that min.insync.replicas applies even to a partition with fewer replicas than that.
 func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })

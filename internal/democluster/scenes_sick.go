@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes returns more layouts for [Scene], by name. In these, the Metadata response is easy to misread, or makes
-// the cluster look healthier than it is.
+// sickScenes returns layouts for [Scene], keyed by name. They simulate clusters whose Metadata response is misleading, for
+// example because it hides a fault.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}

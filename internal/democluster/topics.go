@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file has the responses about topics and about the cluster as a whole.
+// This file builds the simulated brokers' responses to requests about topics and about the whole cluster.
 
 func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	resp := &kafkawire.MetadataResponse{
