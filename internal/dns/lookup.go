@@ -87,8 +87,8 @@ func isUnknownToSystemd(name string, failed *net.DNSError) bool {
 // A LookupFunc returns the IP addresses of a host.
 type LookupFunc = func(ctx context.Context, host string) ([]string, error)
 
-// LookupHost asks Go's resolver. It uses LookupIPAddr, because the resolver's own LookupHost keeps waiting for a silent
-// name server after ctx is canceled.
+// LookupHost returns the IP addresses of a host from Go's resolver. Unlike [net.Resolver.LookupHost], it stops waiting for
+// a silent name server when ctx is canceled.
 func LookupHost(ctx context.Context, host string) ([]string, error) {
 	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 

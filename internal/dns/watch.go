@@ -34,9 +34,8 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith lets a caller's timeout pause while shared work, such as a token fetch, waits for DNS. The receiver watches
-// the shared work, and ctx is the caller's context. Until stop is called, w forwards its queries to the Watch in ctx,
-// which must not be w itself.
+// ShareWith forwards the DNS queries of w to the Watch in ctx, until stop is called. This lets a caller pause its own
+// timeout while shared work, such as a token fetch, is waiting for DNS. The two Watches must be different.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
