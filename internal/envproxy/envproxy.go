@@ -174,7 +174,7 @@ func Fault(err error) *Error {
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
-	// A proxy can't alter a response inside a TLS connection.
+	// With https, the response can't have come from the proxy, because a proxy can't alter what is sent over TLS.
 	case p == nil || p.target.Scheme != "http":
 		return ""
 	case code == http.StatusProxyAuthRequired:
