@@ -23,8 +23,8 @@ type Store struct {
 
 const magicJKS, magicJCEKS = "\xfe\xed\xfe\xed", "\xce\xce\xce\xce"
 
-// Is reports whether the content of a file is a Java keystore or truststore. A single certificate or key in binary form
-// is not.
+// Is reports whether content is a Java keystore or truststore. It returns false for a single certificate or
+// key in binary form.
 func Is(content []byte) bool {
 	if bytes.HasPrefix(content, []byte(magicJKS)) || bytes.HasPrefix(content, []byte(magicJCEKS)) {
 		return true
