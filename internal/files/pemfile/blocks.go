@@ -34,7 +34,7 @@ var (
 	// messages quote the block's label, such as "CERTIFICATE". To keep secret base64 data out of those messages, each word
 	// of the label is limited to 16 characters.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
-	// data matches a line that looks like base64 data, because it begins with at least 32 base64 characters.
+	// data matches a line that begins with at least 32 base64 characters. Such a line is probably encoded data.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
 	comment = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
 	// normalizer undoes what Windows, web pages, JSON and YAML do to PEM text, such as escaping line breaks or adding

@@ -75,9 +75,9 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// status looks up a certificate in its issuer's CRLs, and reports whether the certificate is revoked. A certificate that
-// isn't listed is known to be good only if a complete, unexpired CRL applies to it. Without such a CRL, the second result
-// says what is wrong, even if the first result is true.
+// status reports whether the issuer's CRLs list a certificate as revoked. If no complete, unexpired CRL applies to the
+// certificate, status also returns an error that says why. In that case, a certificate that isn't listed may still have
+// been revoked.
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)
 	if len(lists) == 0 {
