@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// These limits protect the YAML parser, whose time or memory grows quadratically with each of these counts. For example,
-// 65,000 open brackets take half a minute, and 32,000 nested lists take more than a gigabyte.
+// These constants limit the brackets, keys and nested lists in a file, because the YAML parser's time or memory grows
+// quadratically with their number. For example, 65,000 open brackets take half a minute, and 32,000 nested lists take more
+// than a gigabyte.
 const (
 	maxBrackets = 1000
 	maxKeys     = 8000 // a valid settings file of MaxSize bytes has fewer keys
