@@ -10,7 +10,7 @@ import (
 // up to a minute to update a Secret in a Pod.
 const Interval = 10 * time.Second
 
-// Watched is a value that Watch can follow. *Value implements it.
+// Watched is a value that [Watch] can reload when the value's files change. *Value implements it.
 type Watched interface {
 	Files() []File
 	Check() (changed bool, err error)
