@@ -56,9 +56,9 @@ func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// settingsFailure returns the error for a failure that suggests a wrong setting, such as a wrong URL. But if the service
-// has responded before, the settings are probably right, and a proxy is answering while the service is down. Only then is
-// the error retriable.
+// settingsFailure returns the error for a failure that suggests a wrong setting, such as a wrong URL. The error is
+// retriable only if the service has responded before. In that case the settings are probably right, and a proxy is
+// answering while the service is down.
 func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
 }

@@ -57,7 +57,8 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 }
 
 // ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the timeout.
-// Once any broker's node id is known, the result omits untried bootstrap addresses, because they add no information.
+// If the list has a broker with a node id, ListBrokers leaves out the bootstrap addresses that the service hasn't tried
+// yet, because they add no information.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
@@ -94,8 +95,8 @@ func get[T any, M message[T]](ctx context.Context, c *Client, path string, req p
 // settlePoll is the pause before getSettled repeats a call.
 const settlePoll = 100 * time.Millisecond
 
-// getSettled repeats a GET until the callback accepts the response, or until the client's timeout has passed. This gives
-// a newly started service time to connect to Kafka.
+// getSettled repeats a GET until settled returns true for the response, which gives a newly started service time to
+// connect to Kafka. It stops at the first error. Once the client's timeout has passed, it returns the latest response.
 func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(M) bool) (M, error) {
 	for deadline := time.Now().Add(c.timeout); ; {
 		resp, err := get[T, M](ctx, c, path, req)
