@@ -30,8 +30,7 @@ func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *healt
 	return g
 }
 
-// healthServices are the names that a health check may ask for: the server as a whole, and
-// the service.
+// healthServices are the names that a health check may ask for. The empty name stands for the whole server.
 var healthServices = []string{"", coordsvcv1.CoordinatorService_ServiceDesc.ServiceName}
 
 func newHealth() *health.Server {

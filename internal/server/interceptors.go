@@ -146,7 +146,8 @@ func (s *identifiedStream) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// maxRequestIDLength is the longest request id that a caller may supply, in bytes. It leaves ample room for a trace id.
+// maxRequestIDLength limits the length of a request id from a caller, in bytes. It leaves ample room for a trace id. A
+// longer id is replaced with a random one.
 const maxRequestIDLength = 128
 
 // requestIDFrom returns the request id that the caller offered if it is usable, and otherwise a new id. A usable id

@@ -142,8 +142,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// Besides the server-wide limits, a call can count against narrower ones, such as the limit for its cluster (shares.go).
-	// leaveShare stops counting the call against those narrower limits. It is nil if there is nothing to undo.
+	// leaveShare gives back the call's place in a share, and is nil if the call holds none. A share is the part of a
+	// server-wide limit that one cluster, or one kind of call, may use (see shares.go).
 	leaveShare func()
 }
 

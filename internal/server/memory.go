@@ -30,7 +30,8 @@ const (
 	memoryPerPage          = 1 << 20 // for the names in a page of ListKeys; replaces memoryPerInspection
 )
 
-// memoryOf estimates how many bytes an inspection needs while it runs, in addition to the memory for its request.
+// memoryOf estimates how many bytes an [inspection], such as OkToStop or ListKeys, needs while it runs. The estimate
+// excludes the memory for the request itself.
 func memoryOf(req any) int64 {
 	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
 		return memoryPerPage + memoryPerListedKey*int64(service.PageSize(list))

@@ -165,9 +165,9 @@ func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservat
 
 var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("keys").Number()
 
-// unmarshal decodes a request. It first counts the keys in the encoded message, and checks their number against the
-// limits. Limiting the message size is not enough, because an empty key takes only 2 bytes in the message but 16 in
-// memory.
+// unmarshal decodes a request. Before decoding, it counts the keys, and fails if there are too many or if too little
+// memory is left for them. A limit on the message size is not enough, because an empty key takes only 2 bytes in the
+// message but 16 in memory.
 func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *reservation) error {
 	whole := data.MaterializeToBuffer(&apicodec.Buffers)
 	defer whole.Free()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// canceledCallTimeout is how long a canceled call may take to return.
+// canceledCallTimeout is how long a stopping server waits for its canceled calls to return.
 const canceledCallTimeout = 2 * time.Second
 
 // Run serves until ctx is done or a listener fails, and then stops the server. If it stops because ctx is done, Run

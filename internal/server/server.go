@@ -30,8 +30,8 @@ type Config struct {
 	// Listen is the function that opens the gRPC, REST and admin ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
-	// MaxTimeout limits the deadline of every unary call. A call with neither a deadline nor a timeout in its request gets
-	// the service's default timeout.
+	// MaxTimeout is the longest time that a unary call may take. The server shortens a deadline that is further away. If the
+	// client sets no deadline and the request has no timeout, the service's default timeout applies.
 	MaxTimeout time.Duration
 
 	// MaxMessageBytes limits a request on both ports: a gRPC message or a REST body. The

@@ -26,8 +26,8 @@ import (
 //	memory of waiting inspections            1/8 of MaxMemory
 //	memory of lists kept for later pages     1/4 of MaxMemory
 //
-// A (*) in the table means that the limit is halved if there are several clusters. The table doesn't cover plain lookups,
-// whose memory [shares.admitLookup] limits.
+// A (*) in the table means that the limit is halved if there are several clusters. The memory of plain lookups has a
+// separate limit (see [shares.admitLookup]).
 type shares struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
@@ -133,9 +133,9 @@ func sharing(s *shares) step {
 	}
 }
 
-// admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. If there are several
-// clusters, each may fill about half of the available memory. service.Clusters applies a similar rule to the number of
-// calls in flight.
+// admitLookup refuses a lookup if the other lookups for its cluster already hold about half of the available memory. That
+// leaves room for the other clusters, so the limit applies only if there are several. service.Clusters has a similar rule
+// for the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -144,8 +144,8 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	others := c.lookups.Add(need) - need
 	p.leaveShare = func() { c.lookups.Add(-need) }
 
-	// Refuse the lookup if the cluster's other lookups hold more memory than is still free. For example, with 100 MB
-	// available, a cluster that holds 51 MB leaves only 49 MB free, and gets no more.
+	// Refuse the lookup if this cluster's lookups already hold more memory than is still free. For example, if they hold 51
+	// MB out of 100 MB, at most 49 MB is free, so the cluster gets no more.
 	if others > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.endShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")

@@ -13,8 +13,9 @@ import (
 // There is a limit because each open stream takes memory, and anybody can open a health stream without authentication.
 const streamsPerConnection = 16
 
-// checksPerConnection limits how many health check requests the server reads from one connection at the same time. Anybody
-// can begin such a request without authentication, and then send it slowly.
+// checksPerConnection limits how many health check requests the server reads from one connection at a time.
+// Further requests are refused. The limit is needed because anybody can begin such a request without
+// authentication, and then send it slowly.
 const checksPerConnection = 32
 
 // openStreams limits how many health and reflection calls each connection may have open at once. The server uses one
