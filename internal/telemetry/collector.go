@@ -26,8 +26,9 @@ type Sources struct {
 // Collect registers the metrics whose values each scrape reads from s.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
-// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. Those with the lowest
-// ids come first, and the rest share the label value "other". A failed disk is still reported under its broker's id.
+// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
+// lowest ids get one, and the rest are added up under the label value "other". The metric for failed disks has no such
+// sum: it names each broker with a failed disk, even beyond the limit.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed

@@ -2,8 +2,8 @@ package telemetry
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Limits lists the settings that have a series in limits_met_total. Each is a limit that can make the server refuse a
-// call.
+// Limits lists the settings whose limits can make the server refuse a call. The metric limits_met_total has a series for
+// each of them.
 var Limits = []string{
 	"limits.max-calls-in-flight", "limits.max-calls-memory", "limits.max-message-bytes", "limits.max-waiting-keys", "lookup.max-keys",
 }

@@ -130,7 +130,7 @@ var traceparent propagation.TraceContext
 // TraceHeaders returns the names of the headers of W3C Trace Context.
 func TraceHeaders() []string { return traceparent.Fields() }
 
-// carrier adapts gRPC metadata to the interface from which traceparent reads headers.
+// carrier adapts gRPC metadata to [propagation.TextMapCarrier], so that OpenTelemetry can read the trace headers from it.
 type carrier metadata.MD
 
 // Get implements propagation.TextMapCarrier.
