@@ -67,7 +67,7 @@ var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
 // If a key has several problems, only the most specific one counts.
 func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
 
-// JSONWarnings is Warnings for the strings of a JSON array.
+// JSONWarnings is like [Warnings], but for keys that came from a JSON array. It also checks for line breaks.
 func JSONWarnings(keys []string) []Warning { return warningsOf(keys, jsonOddities) }
 
 func warningsOf(keys []string, kinds []oddity) []Warning {
