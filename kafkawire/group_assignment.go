@@ -70,9 +70,9 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums holds the state for converting between a group's members on the wire and their [GroupAssignment]
-// summary. Decoding adds each member to the summary. Encoding, which test brokers use, makes up subscriptions and
-// assignments that match the summary. The same value is reused for one group after another.
+// An assignmentSums converts between a group's members on the wire and their summary, a [GroupAssignment]. When decoding,
+// it adds each member to the summary. When encoding for a test broker, it makes up subscriptions and assignments that
+// match the summary. One assignmentSums is reused for group after group.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -231,15 +231,17 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one, or 0 for an
-// empty array. Decoding adds the array's length to *count, and encoding writes *count numbers.
+// countPartitions encodes or decodes an array of partition indexes. When decoding, it adds the array's
+// length to *count. When encoding, *count is the length of the array to write. It returns the highest index
+// plus one, or 0 if the array is empty.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
 		*count += int32(n)
 	}
 	for i := range n {
-		// Encoding makes up consecutive numbers, such as 5, 6, 7 for first=5. Decoding overwrites this value.
+		// When encoding, write consecutive partition numbers that start at first. When decoding, c.int32 replaces this value
+		// with the number in the message.
 		partition := first + int32(i)
 		c.int32("Partitions", &partition)
 		end = max(end, min(partition, math.MaxInt32-1)+1)
