@@ -15,8 +15,8 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] extends
-// the wait if the link is slow, or if an ACL hides the brokers' node ids.
+// checkTimeout limits how long callers wait while the pool checks where its addresses lead. [Cluster.forEach] allows more
+// time if the network is slow, or if an ACL hides the brokers' node ids.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -36,8 +36,9 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each broker, and returns when all calls have finished. If a call takes too long (see
-// checkTimeout), forEach closes k.done early, so that one slow broker doesn't hold up the goroutines that wait for k.
+// forEach runs f concurrently for each broker, and returns when all calls have finished. The calls are part of the [check]
+// k, which other goroutines may be waiting for. If the calls take too long (see checkTimeout), forEach lets those
+// goroutines continue, so that one slow broker doesn't hold them up.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// Give the checks more time if an ACL keeps the pool from reading the brokers' ids. The pool then infers the ids
@@ -138,8 +139,8 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
 
-	// Ignore a response from another cluster, except in the first check of a bootstrap address. [identity.verify] rejects
-	// such connections anyway, and visits.go reports a bootstrap address that has moved to another cluster.
+	// Ignore a response from another cluster, unless it is the first response from a bootstrap address. Ignoring it is safe,
+	// because [identity.verify] rejects the connection, and visits.go reports a bootstrap address that has changed clusters.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
@@ -175,8 +176,8 @@ func (c *Cluster) recheckBootstrap() {
 		b.clusterChecked = false
 		b.visits = visits{}
 
-		// Forget the address's cluster id only if the bootstrap addresses agree on the cluster. A disagreement is a problem
-		// that a recheck doesn't fix, and the pool needs the ids to go on reporting it.
+		// If the bootstrap addresses lead to different clusters, keep their cluster ids, so that the pool goes on reporting
+		// that problem.
 		if !mixed {
 			b.clusterID = ""
 		}

@@ -50,10 +50,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists checks whether bootstrap addresses that list no broker in common lead to different clusters, and
-// [Cluster.AddressProblems] shows the result. The pool repeats this comparison in the background, but CheckBrokerLists
-// waits only for the first run, which it starts if necessary. It returns immediately if there is nothing to compare.
-// [Cluster.CheckBootstrap] calls it as its last step.
+// CheckBrokerLists finds out whether bootstrap addresses that list no broker in common lead to different clusters.
+// [Cluster.AddressProblems] shows the result. CheckBrokerLists starts the comparison if necessary, and waits only for its
+// first run; the pool repeats it in the background. If there is nothing to compare, it returns immediately.
+// [Cluster.CheckBootstrap] calls this method as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -183,8 +183,8 @@ type profile struct {
 	topics   map[uint64]bool // one hash per topic, of its name, id and replica assignment
 }
 
-// readProfiles builds a profile for each of two addresses. For each, it fetches the broker list, and then calls readMore
-// to fill in more fields.
+// readProfiles returns a [profile] of each of the two addresses, so that the caller can compare them. It fills in the
+// cluster id and the broker list, and readMore adds any other fields.
 func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, readMore func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
@@ -276,9 +276,9 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether a Metadata broker list gives broker p.node an address from that broker's listener configs. If
-// so, the list probably comes from that broker's cluster. Comparing with p.brokers would not be enough, because one
-// cluster returns different addresses on each listener, such as INTERNAL and EXTERNAL.
+// advertises reports whether list shows p's broker at one of the addresses in p.listeners. If so, the list probably comes
+// from the same cluster as p. Comparing list with p.brokers would not be enough, because a cluster returns different
+// addresses on each listener, such as INTERNAL and EXTERNAL.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
@@ -286,8 +286,8 @@ func (p *profile) advertises(list brokerList) bool {
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
 // example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// A proxy can rewrite the addresses in Metadata, so that they match none of the broker's listeners. A mismatch in
-	// other.brokers therefore counts only if p.brokers does match.
+	// First make sure that p's own broker list matches the broker's listeners. If it doesn't, a proxy may be rewriting the
+	// addresses in Metadata, and a mismatch in the other list proves nothing.
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
@@ -307,9 +307,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Broker lists with no common address suggest two clusters, but lists that share a node id may come from two listeners
-	// of one cluster. Allow for that only if both profiles have a cluster id. Kafka versions too old for cluster ids can't
-	// have two listeners with the same security protocol.
+	// The two broker lists have no address in common. Count that as a difference, unless they may come from two listeners of
+	// one cluster. For that, the lists must share a node id, and both profiles must have a cluster id. Kafka versions too
+	// old for cluster ids can't have two listeners with the same security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

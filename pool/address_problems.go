@@ -115,8 +115,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 // movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
 // none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
-// The pool only reports this problem, and deliberately stays with the old cluster. If the pool switched, a rolling restart
-// script would check the health of the new cluster, but then stop a broker of the old one.
+// The pool reports the move, but deliberately stays with the old cluster. Otherwise a script for rolling restarts would
+// check the health of the new cluster, and then stop a broker of the old one.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -166,8 +166,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// A cluster can be recreated with a new id during an outage. With discovery off, the pool doesn't clear the old ids
-		// then, so it trusts an address's id only while a connection to that address is open.
+		// With discovery off, trust an address's cluster id only while a connection to that address is open. In that mode the
+		// pool keeps the old ids after an outage, although the cluster may have been recreated with a new id.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -247,8 +247,9 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 
 	allFail := len(failing) == c.discovered && len(aliases) > 0
 
-	// An unreachable broker may simply have crashed. Report it only if it seems to be running, or if the network seems to be
-	// at fault, as when all advertised addresses fail but a bootstrap address works.
+	// A broker that has simply crashed has no address problem. So keep an unreachable broker in the list only if it seems to
+	// be running, or if the network seems to be at fault. One sign of a network fault is that all advertised addresses fail
+	// while a bootstrap address works.
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
 		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
 		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
@@ -295,8 +296,8 @@ func (b *broker) neverReached() bool {
 	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
 }
 
-// isAlias reports whether b is a bootstrap address that works, and that no broker advertises. If discovery is off, it
-// returns true for every bootstrap address that works, even an advertised one.
+// isAlias reports whether b is a working bootstrap address that the pool has not discovered as a broker's advertised
+// address. If discovery is off, every working bootstrap address is an alias.
 func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // This file finds out which broker is at the other end of a connection, for callers that need one specific broker. No
-// Kafka response names its sender, so the pool has three indirect methods. It uses the second and third only if an ACL
-// denies the first.
+// Kafka response names its sender, so the pool uses the indirect methods below. It tries methods 2 and 3 only if an ACL
+// rules out method 1.
 //
 //  1. A broker returns only its own broker configs. If it is asked for another broker's configs, it refuses, and the error
 //     message contains its own id. This works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
@@ -22,9 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits to repeat a request for a broker's id after an ACL has denied the request. The
-// wait is long because Kafka logs each denial. The same interval normally applies to rechecking that the bootstrap
-// addresses all lead to one cluster (see [comparison]).
+// askAgainAfter is how long the pool waits before it asks for a broker's id again, after an ACL has denied the request.
+// The wait is long because Kafka logs each denial. It is also the usual interval between checks that the bootstrap
+// addresses lead to one cluster (see [comparison]).
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
@@ -73,8 +73,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// b.identified is the connection that tells the pool which broker is behind this address. Switch to the connection that
-	// was just checked, but don't replace one that leads to the wrong broker, so that the problem stays reported.
+	// The pool uses the connection in b.identified to tell which broker is behind this address. Store cn there, unless the
+	// stored connection leads to the wrong broker. Replacing that connection would hide the problem.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right

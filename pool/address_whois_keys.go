@@ -29,7 +29,8 @@ const (
 // Kafka assigns a group to a partition by the Java hash code of its name, modulo 50. The suffixes "aa" to "ay" give
 // consecutive hash codes, so they cover 25 partitions. The suffixes "za" to "zy" cover the other 25.
 var madeUpGroups = func() (keys []string) {
-	// Using "z" instead of "a" adds 25 × 31 = 775 to a name's hash code, which shifts its partition by 25.
+	// Java's hash code multiplies the next-to-last letter by 31. So "za" hashes 25 × 31 = 775 higher than "aa", and 775
+	// modulo 50 is 25.
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
 			keys = append(keys, prefix+string(last))
@@ -38,10 +39,10 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node]. Pass a few ids from that broker's
-// ListGroups or ListTransactions response. A broker lists only what it coordinates, so the coordinator of those ids is the
-// broker that really responded. If that is another broker, the error wraps a *[AddressProblem]. An inconclusive check
-// returns nil. The call is unnecessary if [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node]. As keys, pass a few ids that ListGroups or
+// ListTransactions returned at its address. A broker lists only what it coordinates, so looking up their coordinator shows
+// which broker is at the other end. If it is the wrong broker, the error wraps a *[AddressProblem]. If the check is
+// inconclusive, Identify returns nil. You can skip the call if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -61,9 +62,8 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// identifyBy assumes that a broker serves only the groups that it coordinates, but some Kafka-compatible servers serve
-	// every group on every node. A NOT_COORDINATOR error rules out such a server. Without that error, don't trust an
-	// unexpected broker id.
+	// Trust an unexpected broker id only if the broker returned NOT_COORDINATOR for some group. Otherwise it may be a
+	// Kafka-compatible server that serves every group on every node, and identifyBy can't identify such a server.
 	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
@@ -99,9 +99,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. It first asks which
-// of the keys (group ids or transactional ids) this broker coordinates. FindCoordinator for those keys
-// should then return the broker's own id.
+// probeKeys tries to find out the id of the broker at the other end of the connection. It asks the broker which of the
+// keys (group ids or transactional ids) it coordinates, and then looks those keys up with FindCoordinator. The coordinator
+// in the response should be the broker itself.
 //
 // A few keys are often enough to confirm that this is the expected broker, so probeKeys uses batches of 1, 2, 4 and so on.
 // A small first batch also keeps the broker's log short if an ACL denies the keys, because Kafka logs each denied key.
@@ -127,8 +127,8 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// Any other error leaves the broker unidentified, because the broker may be busy loading a partition and be
-				// minutes behind. For example, broker 1 could still serve a key that has moved to broker 2, and we would take it
+				// On any other error, give up on identifying the broker. It may be loading a partition, and its state may then be
+				// minutes out of date. For example, if broker 1 still served a key that has moved to broker 2, we would mistake it
 				// for broker 2.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil

@@ -32,8 +32,8 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// A ping costs an extra round trip, which is expensive on a slow link. So ordinary coordinator lookups go without one, and
-// so does any request on a connection that has just responded.
+// The extra round trip is expensive on a slow link. So the pool skips the ping before an ordinary coordinator lookup, and
+// on a connection that has just delivered a response.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
@@ -132,9 +132,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew tests whether a silent connection is dead, by repeating its request on a new connection. It returns the new
-// connection if only that one gets a response, and otherwise nil. The caller cancels ctx when the request on the old
-// connection ends.
+// tryOnNew tests whether a silent connection is dead, by repeating its request on a new connection. If the new connection
+// gets a response and the old one still doesn't, tryOnNew returns the new connection. Otherwise it returns nil. The caller
+// cancels ctx when the request on the old connection ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {

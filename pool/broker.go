@@ -117,8 +117,8 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 	b.logCertificate(err, now)
 }
 
-// forLog returns a dial error as it should be logged. While another broker is connected, it removes the advice to start
-// Kafka, which would be misleading in every rolling restart. The caller holds c.mu.
+// forLog returns a dial error in the form to log. It drops the advice to start Kafka if another broker is connected,
+// because that advice would be misleading during a rolling restart. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -200,8 +200,8 @@ func (b *broker) whyUnconnected() error {
 		// clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
-		// If a dial is in progress, the last error is Unreachable or Timeout. The broker still isn't responding, so that error
-		// needs no note that it comes from an earlier attempt.
+		// Return the error as it is, even if a new dial is in progress. In that case the error is Unreachable or Timeout,
+		// which is still accurate.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

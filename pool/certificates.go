@@ -35,7 +35,7 @@ func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 
 	rejected := map[int32]error{}
 	for node, h := range handshakes {
-		// Any error other than a failed verification says nothing about the certificate.
+		// Only a failed verification shows that the certificate is at fault, so ignore other errors.
 		if kafkaconn.FailedVerification(h.err) {
 			rejected[node] = h.err
 		}

@@ -111,14 +111,14 @@ type Config struct {
 	MaxListBytes int
 
 	// OneHandler makes the pool try to block at most one of the cluster's request handler threads while ZooKeeper is down. A
-	// request that waits for ZooKeeper keeps its thread even after its connection is lost, so each retry would block
-	// another. If this field is true, losing such a connection makes the pool refuse requests that need ZooKeeper (the
-	// function [OneHandler] says for how long). If it is false, the pool allows retries, possibly after a pause.
+	// request that waits for ZooKeeper blocks a thread even after its connection is lost, so each retry would block one
+	// more. After such a loss, OneHandler makes the pool refuse requests that need ZooKeeper (see the function [OneHandler]
+	// for how long). By default, the pool allows retries, possibly after a pause.
 	OneHandler bool
 
-	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as
-	// kafka.tls.ca-file, with its own. The function gets the whole text. It may be called again on its own result, and
-	// must then change nothing. Nil leaves the texts as they are.
+	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.
+	// The function gets a whole message and returns the rewritten text. It must leave text that it has already rewritten
+	// unchanged. If it is nil, messages keep coordsvc's names.
 	SettingNames func(text string) string
 
 	// Logger receives the events that an operator should know about. Nil means no logging.

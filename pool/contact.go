@@ -30,8 +30,9 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is set only if the last dial failed. It is the broker's most recent error, which can come from a dial or a
-	// request. If a broker has never worked (see Worked), hanging up without a response also counts as a failed dial.
+	// DialError is nil unless the last dial failed. It then holds the broker's most recent error, which may come from a
+	// request instead of that dial. For a broker that has never worked (see Worked), a dial also counts as failed if the
+	// broker hangs up without a response.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -75,8 +76,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a dial may hang before [Cluster.Lost] reports the broker. Lost waits an extra 2 ×
-// [Cluster.DialTime], to allow for a slow link. It doesn't wait if the dial has already failed.
+// lostAfter is how long a dial may hang before [Cluster.Lost] reports the broker. To allow for a slow link, twice
+// [Cluster.DialTime] is added to this limit. A dial that has already failed counts without this delay.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.

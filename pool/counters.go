@@ -46,8 +46,8 @@ type counters struct {
 	renewals, failedRenewals atomic.Int64 // SASL re-authentications
 }
 
-// dial counts a finished dial under the [ErrorKind] of its error. If an error has no ErrorKind, the pool has canceled the
-// dial, so it counts as Closed.
+// dial counts a finished dial under the [ErrorKind] of its error. An error without an ErrorKind means that the pool
+// canceled the dial, and is counted as Closed.
 func (n *counters) dial(err error) {
 	kind := KindOf(err)
 	if err != nil && kind == 0 {

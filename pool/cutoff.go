@@ -11,10 +11,10 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// The pool may not know which broker is behind a bootstrap address such as a load balancer. So it suspects the address
-// when any broker from the address's last Metadata response goes missing, even a broker that has simply stopped. To
-// correct such a mistake, the pool pings the address for a newer list, until the suspicion is cleared or a dial fails (see
-// [Cluster.keepsWarm]).
+// A bootstrap address may be a load balancer, so the pool can't always tell which broker is behind it. The pool marks such
+// an address as cut off if a broker in its last Metadata response is missing from another broker's list. That is a false
+// alarm if the missing broker has simply stopped. So the pool keeps pinging the address for a newer list, until the mark
+// is cleared or a dial fails (see [Cluster.keepsWarm]).
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.

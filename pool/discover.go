@@ -24,7 +24,7 @@ const (
 	// rebootstrapAfter is how long the pool goes without a response from any broker before it forgets the discovered
 	// brokers. It then starts over from the bootstrap addresses, in case the cluster has moved.
 	rebootstrapAfter = 15 * time.Second
-	// maxBrokers is the maximum number of brokers that we take from Metadata.
+	// maxBrokers limits how many brokers the pool takes from a Metadata response. Any further brokers are ignored.
 	maxBrokers = 2000
 )
 
@@ -103,8 +103,8 @@ func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) 
 	return resp, lease.Addr(), err
 }
 
-// locate makes sure that the pool knows the address of a broker. If the address is unknown, it asks for
-// Metadata now: the broker may have joined since the last refresh.
+// locate returns nil if the pool knows the address of a broker, or can learn it now from Metadata. It doesn't wait for the
+// next refresh, because the broker may have just joined. If the address stays unknown, locate returns an error.
 func (c *Cluster) locate(ctx context.Context, node int32) error {
 	if c.knows(node) {
 		return nil
@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted protects healthy brokers that a Metadata response omits, because that response may be stale. It adds them to
-// the map "listed", so that the pool keeps them. A broker that responses from two different addresses have omitted is no
-// longer protected. The argument "sender" is the address that the current response came from.
+// keepOmitted keeps healthy brokers in the pool when a Metadata response omits them, because the response may be stale. It
+// does so by adding them to listed. If the previous response came from an address other than sender, and omitted the same
+// broker, then that broker is not kept.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

@@ -93,9 +93,8 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames rewrites text with the [Config.SettingNames] function of the Cluster that returned err. That function
-// may have renamed settings such as kafka.brokers in the error message. Use WithSettingNames on advice that is shown next
-// to the message, so that the advice uses the same names.
+// WithSettingNames makes text use the same names for settings, such as kafka.brokers, as the message of err does. Use it
+// on advice that is shown next to the error. It applies [Config.SettingNames] of the Cluster that returned err.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. The pool uses an avoided broker only as a last
-// resort. In the table below, "it" is the broker, and an indented row is a special case of the row above. "No dial" means
-// that the pool opens no new connection, but keeps using the open ones.
+// This file decides when the pool avoids a broker, and for how long. To avoid a broker means to use it only as a last
+// resort. In the table below, "it" stands for the broker, and an indented row is a special case of the row above. "No
+// dial" means that the pool keeps using its open connections to the broker, but opens no new one.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -56,8 +56,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
-	// broker evidently works. If it has also failed to find some coordinators, those probably weren't available yet.
+	// shunUnlessResolved is how long [Cluster.Shun] has no effect on a broker that has just returned a coordinator. Such a
+	// broker evidently works, so any coordinators that it failed to find probably weren't available yet.
 	shunUnlessResolved = time.Second
 )
 
@@ -142,9 +142,8 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has
-// never shown that it will serve us, for example by accepting our login, the hang-up counts as a failed
-// dial. The result is true in that case.
+// closedWithoutResponse records that the broker closed a connection instead of responding. That counts as a failed dial
+// unless the broker has accepted us before (see [health.accept]). The result reports whether it was counted.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++
@@ -155,9 +154,9 @@ func (h *health) closedWithoutResponse() bool {
 // requestFailed notes a request that timed out, or whose response was invalid.
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
-// lookupFailed records that a caller's exchange failed. waitingSince is when the caller started to wait for the response,
-// and wasClosed says whether the broker closed the connection. Exchanges that were in flight at the same time tend to fail
-// together, so they count as one failure.
+// lookupFailed records that a caller's request failed. After two or more failures in a row, the broker counts as unhealthy
+// for a while. Requests that were in flight together tend to fail together, so they count as one failure. waitingSince is
+// when the caller began to wait for the response, and wasClosed says whether the broker closed the connection.
 func (h *health) lookupFailed(waitingSince int64, wasClosed bool, now int64) {
 	if h.lookupFailedAt != 0 && waitingSince <= h.lookupFailedAt {
 		return

@@ -31,9 +31,10 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those
-// addresses may now lead to another cluster, so MaySwitch is true until the pool has found a cluster again. If the pool
-// knows its cluster's id, MaySwitch already becomes true after 7.5 seconds without a response.
+// A switch can happen when the pool starts over from the bootstrap addresses, because they may now lead to another
+// cluster. The pool starts over when a broker tells it to, or after 15 seconds without a response. MaySwitch is true from
+// then until the pool has found a cluster again. As an early warning, it is also true after 7.5 seconds without a
+// response, if the pool knows its cluster's id.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
@@ -47,9 +48,8 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a Metadata response if the pool has no current id. It reports whether the pool has
-// switched clusters. That is the case if the response's id differs from i.previous, which [identity.forget] saves when the
-// pool starts over.
+// learn stores the cluster id from a Metadata response, unless the pool already has an id. It returns true if the pool has
+// just started over (see [identity.forget]), and has now found a different cluster than before.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	// Kafka before 0.10.1 reports no cluster id.
 	if resp.ClusterID != "" && i.id.Load() == nil {

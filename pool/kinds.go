@@ -12,8 +12,8 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait is a category of requests, based on what the broker may have to wait for before it responds, such as a disk or
-// ZooKeeper. The values are ordered from the least to the most harmful for the broker.
+// A wait classifies a request by what can delay the broker's response, such as a disk or ZooKeeper. Higher values are more
+// harmful for the broker.
 type wait uint8
 
 const (

@@ -44,8 +44,7 @@ func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
 
-	// While ZooKeeper is down, each new run of a one-off command would block another broker thread. So this lane's errors
-	// say how to end the wait only if coordsvc runs as a server.
+	// Don't advise running a one-off command again. While ZooKeeper is down, each run would block another broker thread.
 	if !isCommand {
 		ln.advice = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
 	}
@@ -75,9 +74,9 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request can keep waiting for ZooKeeper after its connection is lost, so the pool then refuses further ZooKeeper
-// requests. For this context, the refusal lasts until a response shows that ZooKeeper works, or the affected broker leaves
-// the cluster. Losing a request that was not yet slow (see slowAfter) causes a refusal of at most 30 seconds.
+// If a request that needs ZooKeeper loses its connection, it may still be blocking a thread. So the pool refuses further
+// ZooKeeper requests with this context, until a response shows that ZooKeeper works or the affected broker leaves the
+// cluster. If the lost request was not yet slow (see slowAfter), the refusal ends after at most 30 seconds.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -102,8 +102,8 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
 // A firewall may silently drop an idle connection, so the first exchange on a lease normally tests the connection and
-// replaces it if necessary. The test costs a round trip, so FindCoordinator, DescribeAcls and DescribeCluster get it only
-// with [Yielding] or [Lease.ExpectZooKeeper].
+// replaces it if necessary. To save a round trip, the pool skips this test before FindCoordinator, DescribeAcls and
+// DescribeCluster, unless the caller uses [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -143,8 +143,9 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. Brokers
-// that rank below the lease's broker, such as unhealthy ones, don't count (see [Cluster.rank]).
+// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. The
+// comparison skips brokers that the pool rates as less usable than the lease's broker, for example because they are
+// unhealthy (see [Cluster.rank]).
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -159,8 +160,8 @@ func (l *Lease) IsSlower() bool {
 	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
 
-		// Latency alone can mislead, because a hung broker keeps the low value from before it hung. So a faster broker counts
-		// only if the pool rates it as no less usable than the lease's broker (see [Cluster.rank]).
+		// A hung broker still has its old, low latency. So ignore brokers that the pool ranks as less usable than the lease's
+		// broker (see [Cluster.rank]).
 		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
 	})
 }

@@ -25,9 +25,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 // FindCoordinator can wait for ZooKeeper while the broker creates an internal topic (see [Lease.ExpectZooKeeper]). It is
 // reported here only after its caller has given up or its connection has been lost.
 //
-// Passing the result to [Cluster.ForgetLookup] lets ZooKeeper requests resume. That is unsafe once several slow requests
-// have lost their connections, because an earlier one may still be blocking a broker thread. So UnansweredLookup then
-// reports no request whose connection was lost.
+// The result is meant for [Cluster.ForgetLookup], which lets ZooKeeper requests resume. If several slow requests have lost
+// their connections, resuming is unsafe, because any of them may still be blocking a broker thread. In that case,
+// UnansweredLookup returns none of the lost requests.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -40,9 +40,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup declares a request from [Cluster.UnansweredLookup] harmless, so the pool can send ZooKeeper requests again.
-// FindCoordinator blocks a broker thread only while an internal topic is being created. So call ForgetLookup only after
-// the broker at lookup.Addr reports that the topic for lookup.KeyType exists.
+// ForgetLookup makes the pool stop waiting for a request from [Cluster.UnansweredLookup], so that ZooKeeper requests can
+// resume. Call it only after the broker at lookup.Addr reports that the internal topic for lookup.KeyType exists. Until
+// then, the FindCoordinator request may be blocking a broker thread while the topic is being created.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -61,7 +61,7 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 // pausesForLookup reports whether the [lane] may be refusing new requests because a FindCoordinator request lost its
 // connection. If so, [Cluster.ForgetLookup] can end the refusal early. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
-	// The pause grows with each slow request that loses its connection, so firstPause or less means at most one such
-	// request. With several, an earlier one could still be blocking a broker thread, and the pause must continue.
+	// End the pause early only if at most one slow request has lost its connection. With several, an earlier one could still
+	// be blocking a broker thread. Each such loss makes the pause longer, so a pause above firstPause means several losses.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

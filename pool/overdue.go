@@ -26,8 +26,8 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter keeps callers from waiting long behind a stuck request. After this time without a response, the request
-	// can be marked as overdue, which fails the callers queued behind it. Large requests and slow links get extra time (see
+	// overdueAfter is how long a request may go unanswered before it can be marked as overdue. The callers queued behind it
+	// then fail, instead of waiting for a stuck request. Large requests and slow links get extra time (see
 	// [lane.startTimer]).
 	overdueAfter = time.Second
 	// firstPause is how long a [lane] refuses requests the first time that a slow request loses its connection. That request
@@ -44,12 +44,12 @@ const (
 //   - The caller's request was not sent, because an earlier request is taking too long or has lost its connection.
 //   - The caller's request was sent and timed out, and ZooKeeper is the likely cause.
 type OverdueError struct {
-	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
-	// than a healthy broker would take.
+	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
+	// than a healthy broker would take. It may be the caller's own request or an earlier one.
 	ZooKeeper bool
-	// Final is true if waiting and retrying won't help, because the pool's refusal doesn't expire. An earlier ZooKeeper
-	// request has lost its connection and may still be blocking a broker thread. Final is set only for callers that must not
-	// block a second thread (see [OneHandler] and [Config.OneHandler]).
+	// Final is true if the pool's refusal doesn't expire, so waiting and retrying won't help. That happens if an earlier
+	// ZooKeeper request lost its connection and may still be blocking a broker thread, and the caller must not block a
+	// second thread (see [OneHandler] and [Config.OneHandler]).
 	Final bool
 
 	text string
@@ -116,7 +116,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 
-	// The lane is free, but an earlier request that lost its connection may still be blocking a broker thread.
+	// Even a free [lane] may have to refuse the request, because an earlier request can go on blocking a broker thread after
+	// its connection is lost.
 	if err := ln.refusal(oneHandler); err != nil {
 		<-ln.slot
 		return err
@@ -129,8 +130,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 
-	// Time a ZooKeeper request from the start, so that the callers queued behind it get an error if it hangs. Any other
-	// request may be slow just because it is large, so it is timed only once its caller has given up (see
+	// For a ZooKeeper request, start the timer now, so that the callers queued behind the request get an error if it hangs.
+	// Other requests may be slow just because they are large, so their timer starts only when the caller gives up (see
 	// [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
@@ -166,8 +167,9 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal keeps new requests from blocking more and more broker threads. A request can go on blocking a thread after its
-// connection is lost, so refusal may return an error for some time afterward. The caller holds ln.mu.
+// refusal returns an error if a new request must be held back because an earlier one lost its connection, and otherwise
+// nil. The earlier request may still be blocking a broker thread, and each new request could block another. The caller
+// holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -178,8 +180,8 @@ func (ln *lane) refusal(oneHandler bool) error {
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
-	// The caller may block at most one broker thread (see [OneHandler]), and an earlier request may still be blocking one.
-	// So this refusal doesn't expire.
+	// Refuse with no time limit. An earlier request may still be blocking a broker thread, and [OneHandler] forbids blocking
+	// a second one.
 	case oneHandler && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
@@ -224,8 +226,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the lane for the next request. The argument "recovered" is true if a response has shown that the broker is
-// not blocked. In that case, leave also ends any pause after a lost connection (see [lane.refusal]).
+// leave frees the [lane] for the next request. Set recovered if a response has shown that the broker is not blocked. The
+// lane then stops refusing requests because of an earlier lost connection (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -276,8 +278,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	ln.lostAPI = api
 	ln.wasLate = ln.wasLate || ln.isLate()
 
-	// The connection broke before the response arrived. A request that was already slow may still be blocking a broker
-	// thread, so hold back new requests for a while. Any other request may just have been interrupted by a broker restart.
+	// The connection broke before the response arrived. If the request was already slow, it may still be blocking a broker
+	// thread, so hold back new requests for a while. If it wasn't slow, the broker may simply have restarted.
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
@@ -286,8 +288,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget stops waiting for a request to b, and ends any pause that the request has caused. Call it when b has left the
-// cluster, because a blocked thread on b no longer matters.
+// forget tells the lane that broker b has left the cluster. A blocked thread on b no longer matters, so the lane stops
+// waiting for a late response from b, and no longer refuses requests because of b.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

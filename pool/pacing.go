@@ -14,8 +14,8 @@ import (
 const maxGivingWay = 8
 
 // giveWay pauses a low-priority caller (see [Yielding]), so that goroutines that are waiting for the CPU or the pool's
-// lock go first. If there are none, it returns at once. In a benchmark of ok-to-stop with 500 stub brokers and two
-// cores, this nearly halves the p99 latency of lookups.
+// lock go first. If none are waiting, it returns at once. These pauses nearly halved the p99 latency of lookups in a
+// benchmark that ran ok-to-stop with 500 stub brokers on two cores.
 func (c *Cluster) giveWay(ctx context.Context) {
 	select {
 	case c.givingWay <- struct{}{}:

@@ -52,7 +52,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: errClosed()}, nil
 	}
 
-	// Taking an idle connection is fair to the callers in the queue. If one of them could use that connection, the pool
+	// The caller may take an idle connection without jumping the queue. If a waiter could use that connection, the pool
 	// would already have handed it over.
 	if c.idle > 0 {
 		now := c.clock.now()
@@ -113,7 +113,7 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
 
-	// A caller that is still waiting after lateAfter may have new ways to get a connection, so check again then.
+	// If the caller is still waiting after lateAfter, try again to find a connection for it.
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -153,8 +153,8 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	}
 	err, forShare := ctx.Err(), c.waitsForShare(&w.want)
 
-	// Low-priority callers may hold only some of a broker's connections (see [Yielding]), and forShare means that they have
-	// reached that limit. AcquireTimeout doesn't apply to such a wait, so keep waiting until ctx ends.
+	// Keep waiting if the caller has low priority, and such callers already hold as many connections as they may (see
+	// [Yielding]). AcquireTimeout doesn't apply to this wait.
 	if err == nil && forShare {
 		return grant{}, false
 	}
@@ -340,8 +340,8 @@ func (c *Cluster) handOut(node int32) {
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 
-	// Connections that are being dialed or are re-authenticating will soon be available, so they reduce the number of new
-	// dials. Slow dials (see hedgeAfter) don't, because a new dial to another broker may finish sooner.
+	// Start fewer dials if connections are already being dialed or are re-authenticating, because those will soon be
+	// available. Don't count on a slow dial (see hedgeAfter), because a new dial to another broker may finish sooner.
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
 	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
@@ -412,8 +412,9 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable spares callers a pointless wait, by failing those that no broker can serve now. For example, a caller may
-// need a broker that is down and whose dial backoff has not ended. See [Cluster.serveQueueAt] for the parameter node.
+// failUnservable fails the queued callers that no broker can serve now, so that they don't wait in vain. For example, a
+// caller may need a broker that is down and still in its dial backoff. Unless node is NoNode, failUnservable skips the
+// callers that are waiting for another node id.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -490,8 +491,8 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
-	// Assume that the unknown version is new enough only if b looks like a cluster member that is down. That excludes an
-	// address that gave a TLS or SASL error, and one that is missing from Metadata.
+	// The version is unknown, so return true if b looks like a cluster member that is just down. An address that failed with
+	// a TLS or SASL error doesn't qualify, nor does one that Metadata omits.
 	kind := KindOf(b.whyUnconnected())
 	mayBeMember := b.discovered || c.discovered == 0
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
@@ -523,8 +524,8 @@ func (c *Cluster) notListed(want *Want) error {
 // mayDial reports whether a new dial to b may start now. It enforces MaxConnectionsPerBroker and the backoff
 // after failed dials.
 //
-// A broker may be down or hung, so mayDial also keeps dials from piling up there. For example, while a dial to a connected
-// broker is slow, no further dial to that broker may start.
+// It also keeps dials from piling up at a broker that is down or hung. For example, if b has an open connection, mayDial
+// returns false while a slow dial to b is in progress.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 
@@ -537,8 +538,9 @@ func (c *Cluster) mayDial(b *broker, now int64) bool {
 	case b.open() > 0:
 		return b.slowDials == 0
 	default:
-		// No connection is open yet. If all dials in progress are slow, the address may be a load balancer with one hung
-		// broker behind it. Another dial may then reach a healthy broker, provided that the address has responded recently.
+		// No connection is open yet. Allow an extra dial if all dials in progress are slow, but the address has
+		// responded recently. The address may be a load balancer with one hung broker behind it, and the extra
+		// dial may reach a healthy one.
 		allAreSlow := b.slowDials == b.dialing
 
 		// With SASL, an extra dial could resend the password to a broker that is just slow to check it.

@@ -56,8 +56,9 @@ func (b *broker) dnsError() *BrokerError {
 	return b.slowDNSError()
 }
 
-// addDNSCause adds the DNS errors to err if DNS has kept the pool from connecting to the wanted brokers. err is the error
-// of the waiter's context. The caller holds c.mu.
+// addDNSCause takes the context error that ended a wait for a connection. If DNS has kept the pool from
+// connecting to the wanted brokers, it returns that error with the DNS errors added. Otherwise it returns
+// the error unchanged. The caller holds c.mu.
 func (c *Cluster) addDNSCause(err error, want *Want) error {
 	var causes kafkaconn.Causes
 	for _, b := range c.candidates(want) {

@@ -20,7 +20,8 @@ const (
 	// minSession is the shortest SASL session that can be renewed in time, because a broker allows only one authentication
 	// per second on a connection. If a misconfigured broker announces a shorter lifetime, the pool ignores that lifetime.
 	minSession = time.Second
-	// renewalPause is how long the pool waits before it re-authenticates if the announced lifetime is below minSession.
+	// renewalPause is how long the pool waits before it renews a SASL session whose lifetime, as announced by the broker, is
+	// below minSession.
 	renewalPause = 5 * time.Second
 )
 

@@ -42,7 +42,8 @@ func (c *Cluster) noteStall(b *broker, openedAt int64, err error) {
 	}
 }
 
-// stalledFor returns how long the broker's stall has lasted, or 0. The caller holds the cluster's lock.
+// stalledFor returns how long the broker has been accepting connections without answering requests on them. It returns 0
+// if the broker is not in such a [stall]. The caller holds the cluster's lock.
 func (b *broker) stalledFor(now int64) time.Duration {
 	hasEnded := b.stall.since <= b.activity.servedAt.Load()
 	if hasEnded || b.stall.connections < minStalledConnections {

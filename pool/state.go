@@ -87,12 +87,12 @@ type discovery struct {
 	// rebootstrapReason says why the pool must start over from the bootstrap addresses. If it is set, the background
 	// goroutine calls [Cluster.rebootstrap].
 	rebootstrapReason string
-	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
-	// brokers take turns.
+	// The field asked lists the addresses that were used for recent Metadata refreshes. The next refresh prefers another
+	// address, so that the brokers take turns.
 	asked []string
-	// A stale Metadata response can leave out working brokers, so the pool doesn't drop them right away (see
-	// [Cluster.keepOmitted]). omittedBy is the address that sent such a response, and omitted lists the brokers that it left
-	// out, by address. Both are empty if the last applied response left no such broker in doubt.
+	// omitted has the addresses of brokers that seem to work, but were missing from the last applied Metadata response. That
+	// response may be stale, so the pool keeps them for now (see [Cluster.keepOmitted]). omittedBy is the address that sent
+	// the response. Both fields are empty if there are no such brokers.
 	omittedBy string
 	omitted   []string
 }

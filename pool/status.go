@@ -101,9 +101,9 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker. It also lists each bootstrap address that no broker advertises,
-// which the pool keeps mainly as a fallback. That address may be an alias, so the same broker can appear twice. If several
-// brokers advertise one address, they share a status, and only the first entry counts the connections.
+// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. A broker
+// can therefore appear twice, if a bootstrap address is an alias for it. Brokers that advertise the same address share one
+// status, and their connections are counted only in the first of their entries.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -175,9 +175,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
 
-	// Behind a load balancer, repeated checks could sooner or later reach a broker whose broker list is stale. Recording
-	// that list could cause a false report of a cut-off broker (see cutoff.go). So record a list only while the cluster at
-	// this address is still unknown.
+	// Record the response's broker list only if we don't know yet which cluster this address leads to. Behind a load
+	// balancer, repeated checks could eventually reach a broker with a stale list, and the pool might then wrongly report
+	// that a broker is cut off from the controllers (see cutoff.go).
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

@@ -8,17 +8,17 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// The pool regularly checks bootstrap addresses with a short-lived connection, which is called a visit (visits.go). This
-// file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
-// records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
+// This file keeps visits from repeating a refused login, because repeated failures could lock the account. A visit is a
+// short-lived connection that checks a bootstrap address (visits.go). The pool's ordinary dials also record their logins
+// here, but this file never delays them. They have their own backoff in health.go.
 
-// Repeated failed logins can lock an account. So after a refused login, the pool pauses before it checks that bootstrap
-// address with the same credentials again. The pause grows if the login keeps being refused.
+// If a bootstrap address refuses a login, the pool waits a while before its next check of that address with the same
+// credentials, because repeated failures can lock the account. The pause grows if the login keeps being refused.
 //
 // The pauses are chosen for a typical lockout policy. Such a policy locks an account after five failed logins, and resets
 // the count after 30 minutes without a failure.
 const (
-	// firstLoginPause is short, because a new password may just not have reached Kafka yet.
+	// firstLoginPause follows the first refusal. It is short, because Kafka may simply not have received a new password yet.
 	firstLoginPause = 2 * time.Minute
 	// secondLoginPause is long enough for the account's count of failed logins to reset. We pause this long after only two
 	// failures, because another coordsvc instance may be adding to the same count.
@@ -42,8 +42,8 @@ type logins struct {
 // password or token has changed (see [Cluster.mayLogIn]).
 func (l *logins) beginPause(now int64) {
 	switch {
-	// Skip the shorter pauses if a token endpoint, a KDC or AWS refused the credentials, or if no login at this address has
-	// ever worked.
+	// Use the longest pause right away if a token endpoint, a KDC or AWS refused the credentials, or if no login at this
+	// address has ever worked.
 	case l.byIssuer, !l.haveWorked:
 		l.pause = longLoginPause
 	case now < l.refusedUntil: // keep the current length, because regular dials retry within seconds and must not raise it
@@ -92,9 +92,9 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		// One success can end the pause at other addresses too. If b refused a login earlier and has accepted one now, the
-		// credentials evidently work again. A refusal by a token endpoint, a KDC or AWS is over as well, because these serve
-		// all addresses alike.
+		// The success at b also lets logins resume at another address, in two cases. If b had refused a login before, the
+		// credentials evidently work again. And if the other address was paused because of a token endpoint, a KDC or AWS,
+		// that problem is over, because all addresses use the same service.
 		if hadRefused || other.logins.byIssuer {
 			other.logins.refusedUntil = 0
 		}

@@ -61,8 +61,8 @@ func (c *Cluster) indexNodes() {
 	}
 }
 
-// accepts reports whether b has the node id, address and FindCoordinator version that w asks for. The version is checked
-// only if b has an open connection, because otherwise b may have been upgraded since the pool last saw it.
+// accepts reports whether b has the node id, address and FindCoordinator version that w asks for. It skips the version
+// check if b has no open connection, because b may have been upgraded since the pool last saw it.
 func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
