@@ -103,8 +103,7 @@ func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]
 	}
-	// An address may be fine even though coordsvc had no file descriptor left to dial it. So report the shortage instead of
-	// saying that all addresses have failed.
+	// If coordsvc ran out of file descriptors, report that instead of blaming the addresses, which may be fine.
 	if shortage := openfiles.Shortage(errors.Join(errs...)); shortage != nil {
 		return shortage
 	}

@@ -28,9 +28,8 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server has ignored ApiVersions because it is older than Kafka 0.10. For such a server, it
-// returns the pseudo-version noAPIVersions. If the server turns out to be newer, proveAge tries ApiVersions v0 once more,
-// and returns version 0 on success.
+// proveAge checks whether a server that ignored ApiVersions is older than Kafka 0.10. If it is, proveAge returns the
+// pseudo-version noAPIVersions. If the server is newer, proveAge tries ApiVersions v0 once more, and returns 0 on success.
 //
 // A server proves that it is old by answering a Metadata v1 request in the v0 format (see ageProof). FindCoordinator would
 // be an unsafe test, because it can create a topic.
@@ -38,8 +37,8 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 
-	// The test below sends Metadata v1, which may make an old server hang up as if it were down. So first use Metadata v0 to
-	// check that the server is up.
+	// First check with Metadata v0 that the server is up. An old server may hang up on the Metadata v1 request below, and
+	// that alone would look like an outage.
 	if _, err := c.Brokers(ctx); err != nil {
 		return 0, asNotKafka(err)
 	}
@@ -76,8 +75,8 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 // Dialer forgets guessedNoAPIVersions soon (see [GuessedFor]), and remembers noAPIVersions for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
-		// Requests to this server time out, so each negotiation delays lookups by seconds. The previous negotiation also found
-		// the server to be old, so return the result that the Dialer remembers for longer.
+		// The previous negotiation also found the server to be old. Remember that for longer this time, because the server
+		// lets requests time out, so every new negotiation would delay lookups by seconds.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions

@@ -122,8 +122,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns when the connection's last wait for a response began, and how long it took that wait to fail. The
-// duration is 0 if no read or write has failed. If the broker throttles us, a wait begins only when the throttling ends.
+// Waited describes the connection's last wait for a response. It returns when the wait began, and the time from then until
+// a read or write failed, or 0 if none has failed. If the broker throttles us, the wait begins when the throttling ends.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because

@@ -52,7 +52,8 @@ type Observer interface {
 	End()
 	// Sent reports that requests have been written to a connection.
 	Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
-	// Responded reports a response. ready is false if the connection is still being set up.
+	// Responded reports that the broker has sent a response. The argument `ready` is false if the connection
+	// is still being set up.
 	Responded(ready bool)
 	// Throttled reports that the broker will read no request from the connection for a while, because of a quota.
 	Throttled(time.Duration)
@@ -217,8 +218,8 @@ func (d *Dialer) addrSetting() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress is for errors that a wrong address could explain. It extends the error's advice with a way to fix the
-// address, for example by appending "or correct kafka.brokers" to the text.
+// orCorrectAddress extends the given advice with a way to fix the address, such as "or correct kafka.brokers". Use it for
+// errors that a wrong address could explain.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -245,7 +246,8 @@ const (
 // orLimit formats the description of a Kafka connection limit as one item in an error message's list of likely causes. It
 // returns the description followed by a comma, or "" if a connection limit can't be the cause.
 func (d *Dialer) orLimit(limit string) string {
-	// Kafka applies its connection limits before the TLS handshake, so they can't explain a failure after the handshake.
+	// With TLS, the handshake has already succeeded. That rules out a connection limit, because Kafka applies these limits
+	// before the handshake.
 	if d.cfg.TLS != nil {
 		return ""
 	}

@@ -142,8 +142,8 @@ type Causes []error //nolint:errname // one error has several
 // short, because coordsvc's response to a lookup may repeat it for each key.
 const causesNamed = 10
 
-// Error lists the errors. An error that several brokers share appears once, after the brokers' addresses. The constant
-// causesNamed limits both the number of errors and the number of addresses per error.
+// Error returns each distinct error message once, preceded by the addresses of the brokers that it came from. A list of
+// messages or addresses is cut off after causesNamed items, and then ends with a count of the rest.
 func (c Causes) Error() string {
 	var texts []string
 	addrs := make(map[string][]string) // the addresses that have each text

@@ -32,8 +32,8 @@ type exchange struct {
 // Exchange sends the requests in version v and decodes the responses into resps, in order. The window is the maximum
 // number of requests in flight. The responses in resps[:done] are valid, even if there is an error.
 //
-// An I/O or protocol error breaks the connection, but an error in encoding a request does not. In that case Exchange
-// reads the responses to the earlier requests, and sends neither the bad request nor any later one.
+// An I/O or protocol error breaks the connection. If a request can't be encoded, the connection stays usable: Exchange
+// stops sending at that request, reads the responses to the earlier ones, and returns the encoding error.
 func (c *Conn) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if len(reqs) != len(resps) {
 		return 0, fmt.Errorf("%d requests, but %d responses to fill", len(reqs), len(resps))
@@ -75,8 +75,8 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The context has ended, so c.interrupt runs in another goroutine. It might run late and interrupt the next exchange.
-		// The connection therefore can't be reused, although this exchange's responses are valid.
+		// Mark the connection as broken, although the responses are valid. The context has ended, which started c.interrupt in
+		// another goroutine. If that goroutine ran late, it would interrupt the next exchange on this connection.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {
@@ -96,7 +96,8 @@ func (c *Conn) end(stop func() bool) {
 
 func (c *Conn) pipeline(x *exchange) error {
 	for x.done < len(x.reqs) {
-		// Refill the window only when it is half empty, which makes fewer and larger writes.
+		// Up to x.window requests may be in flight. Send more only when at least half of that room is free, so that the writes
+		// are fewer and larger.
 		if outstanding := x.sent - x.done; x.encodeErr == nil && x.sent < len(x.reqs) && outstanding <= x.window/2 {
 			if err := c.send(x, x.window-outstanding); err != nil {
 				return err

@@ -41,7 +41,7 @@ const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 
-	// [Causes] combines the errors of several attempts, so a hang-up in it may belong to an earlier request.
+	// Ignore a hang-up inside [Causes]. That error combines several attempts, so the hang-up may be from an earlier request.
 	if !closed || errors.As(err, new(Causes)) {
 		return 0, false
 	}

@@ -119,7 +119,8 @@ func beginIAM(ctx context.Context, c *Conn) (conversation, string, error) {
 	return &oneMessage{message: message}, message, nil
 }
 
-// host returns the host name in the broker's own address, even if the connection goes through a tunnel.
+// host returns the host name of the broker. If the connection goes through a tunnel, that is still the broker's name, not
+// the tunnel's.
 func (c *Conn) host() string {
 	host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has validated the address
 	return host

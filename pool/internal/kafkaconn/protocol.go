@@ -41,7 +41,7 @@ func (cfg *Config) replaceProtocol(useTLS, useSASL bool) string {
 	return fmt.Sprintf("write %s:// instead of %s:// in kafka.brokers", protocol, cfg.Protocol)
 }
 
-// settingsToCheck lists the settings that must match the broker's listener, for advice.
+// settingsToCheck names the settings that must match the broker's listener. The text is used in advice to the operator.
 func (d *Dialer) settingsToCheck() string {
 	if d.cfg.Protocol != "" {
 		return "the protocol and the port in " + d.addrSetting() + ", kafka.tls.* and kafka.sasl.*"

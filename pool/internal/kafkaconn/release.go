@@ -13,8 +13,8 @@ type releaseMarker struct {
 	version kafkawire.Version
 }
 
-// The versions that a broker supports for these APIs let coordsvc guess the broker's Kafka release. DescribeLogDirs is the
-// only one of these APIs that coordsvc also calls.
+// coordsvc guesses a broker's Kafka release from which versions of these APIs the broker supports. It never calls them,
+// except for DescribeLogDirs.
 const (
 	apiFetch             kafkawire.APIKey = 1
 	apiListOffsets       kafkawire.APIKey = 2
@@ -25,9 +25,9 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers has one marker for each Kafka release, oldest first. Kafka 3.3 and 3.4 offer the same API versions, so
-// they share a marker. Most markers use an API that the broker handles itself. An API that the broker forwards to the
-// controller is a poor marker, because the broker offers only the versions that the controller supports too.
+// releaseMarkers lists, for each Kafka release, an API version that first appeared in it. The oldest release comes first.
+// Kafka 3.3 and 3.4 share an entry, because they offer the same API versions. Most entries avoid the APIs that a broker
+// forwards to the controller. For those APIs, the broker offers only the versions that the controller supports too.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

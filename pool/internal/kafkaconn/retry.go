@@ -14,8 +14,8 @@ import (
 // failed. A retry never repeats a SASL login. The fallbacks for old Kafka versions are a separate mechanism (see
 // [negotiation]).
 
-// open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
-// that.
+// open dials and does the TLS handshake. If the connection is refused or closed, open may try a second time (see
+// [negotiation.takeRetry]).
 func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 	c, err := n.openOnce(ctx)
 	wasRefusedOrClosed := KindOf(err) == Unreachable && (isRefusal(err) || isHangUp(err))

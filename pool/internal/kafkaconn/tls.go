@@ -50,8 +50,8 @@ func (d *Dialer) startTLS(ctx context.Context, c *Conn) error {
 	}
 }
 
-// ReplacedSNI reports whether the handshake used a configured server name instead of the host name in the address. It is
-// false if the broker's address has an IP address as its host, because an IP address is never sent as SNI anyway.
+// ReplacedSNI reports whether the TLS handshake used a configured server name instead of the broker's host name. It
+// returns false if the broker's host is an IP address, which is never sent as SNI anyway.
 func (c *Conn) ReplacedSNI() bool {
 	return c.tls != nil && c.tls.replacesHost() && net.ParseIP(c.tls.host) == nil
 }

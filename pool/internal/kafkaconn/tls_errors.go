@@ -210,8 +210,9 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI completes the advice about when not to set kafka.tls.server-name. With that setting, every connection sends
-// the same server name, so a proxy that routes by SNI would always pick the same broker.
+// routesBySNI ends an advice sentence such as "remove kafka.tls.server-name if", by naming the case in which that setting
+// does harm. The setting makes every connection send the same server name, so a proxy that routes by SNI would always pick
+// the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
@@ -247,9 +248,9 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// If the broker has asked for a client certificate, two vague errors can also be about that certificate. One is the
-	// alert "handshake failure", which OpenSSL and Java send if the certificate is missing. The other is Go's "local error"
-	// for an alert that it can't decrypt, because Java 17 encrypts the alert with outdated keys.
+	// If the broker has asked for a client certificate, also blame the certificate for two vague errors. OpenSSL and Java
+	// send the alert "handshake failure" if the certificate is missing. And Java 17 encrypts its alert with outdated keys,
+	// so Go can't decrypt it and reports a "local error".
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

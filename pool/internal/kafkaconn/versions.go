@@ -30,8 +30,7 @@ type Versions struct {
 	APIVersions kafkawire.Version
 
 	// These fields hold the highest versions of Metadata, SaslHandshake and SaslAuthenticate that both sides support, or -1
-	// for none. For Kafka before 0.10 (see Assumed), the fields are simply left at 0, which doesn't mean that the broker
-	// supports SASL.
+	// for none. If Assumed is true (Kafka before 0.10), all three are 0, whether or not the broker supports SASL.
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version

@@ -80,8 +80,8 @@ func (c *Conn) AwaitResponse() error {
 	}
 }
 
-// Read reads from the connection on behalf of the frameReader. If the timeout for the next response is not running yet,
-// Read starts it.
+// Read implements [io.Reader] for the frameReader, which reads the broker's responses. It starts the timeout for the next
+// response, unless that timeout is already running.
 func (c *Conn) Read(p []byte) (int, error) {
 	if !c.waiting {
 		c.startWait()
