@@ -40,7 +40,7 @@ type Finder struct {
 	waiting atomic.Int64
 
 	// stop is the context in which all batches run. A batch serves many calls, so it can't use one caller's context.
-	// [Finder.Close] cancels this context, and then waits for the goroutines in the field work.
+	// [Finder.Close] cancels stop, and then waits until the WaitGroup below is done.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup

@@ -99,9 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, so keep its error in case the call runs out of time. If this batch was so slow that its
-		// keys were already queued again (b.hedged), a newer attempt may have recorded an error. Only an error from Kafka
-		// itself is informative enough to replace that one.
+		// The key will be retried, so save its error in case the call runs out of time. The exception is a slow batch whose
+		// keys were already queued again (b.hedged). It saves only errors from Kafka itself, because other errors aren't worth
+		// overwriting the error of a newer attempt.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -111,14 +111,15 @@ func (b *batch) deliver(brokerCount int) {
 	}
 }
 
-// decide returns whether to deliver or to retry the result of the key at index i. finder_retry.go has the rules.
+// decide chooses what happens to the key at index i: its result is delivered, or the key is retried now or later. The
+// second argument is the number of known brokers. The rules are in finder_retry.go.
 func (b *batch) decide(i, brokers int) decision {
 	l := b.lookups[i]
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// A key may be unanswered through no fault of its own. It may have shared a request with a bad key. Or, with one
-		// request per key (b.single), an earlier request may have failed, so that the broker never read this one.
+		// The failure may be another key's fault. That is possible if several keys shared the request. With one request per
+		// key (b.single), it is possible if an earlier request failed, so that the broker never read this key's request.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -19,9 +19,8 @@ import "time"
 // request, so it normally runs until the last of their deadlines (see also minExchange). It never runs longer than
 // RequestTimeout.
 //
-// For example, take a call with a timeout of 5 s. If the broker is completely silent, the Finder asks a second broker
-// after 1 s, the upper limit for that case. If the broker still answers other requests, the Finder waits 2.5 s, which is
-// half of the timeout.
+// For example, a call with a timeout of 5 s is hedged after 1 s if the broker is completely silent, and after 2.5 s if the
+// broker still answers other requests.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
@@ -57,8 +56,7 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft reports how urgent the lookups are. Each call that waits for them has some time left until its deadline, and
-// timeLeft returns the shortest and the longest of these times.
+// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	// This starting value also caps shortest at requestTimeout.
 	shortest = requestTimeout

@@ -17,7 +17,8 @@ import (
 // put the bad key into a batch with good keys again.
 
 const (
-	// suspectAfter is the number of lost requests in a row that makes a key a suspect.
+	// suspectAfter is how many requests in a row for a key must get no valid response before the Finder suspects that the
+	// key is the cause.
 	suspectAfter = 2
 	// splitFactor is the factor by which a batch of suspects (keys that may be breaking their requests) shrinks when it gets
 	// no valid response. For example, 80 such keys are retried in batches of at most 10.
@@ -26,19 +27,21 @@ const (
 	// short, because these batches run one at a time. It doubles when a batch times out without any response,
 	// because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
-	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder pauses between them.
+	// failuresBeforePause is how many batches of suspects (keys that may be breaking their requests) must fail in a row
+	// before the Finder delays the next such batch.
 	failuresBeforePause = 3
 )
 
-// suspicion counts the requests for a key that got no valid response. After suspectAfter of them in a row, the key is a
-// suspect: it may itself be the cause.
+// suspicion counts how many requests in a row contained a key and got no valid response. When the count reaches
+// suspectAfter, the key becomes a suspect, which means that the key may be causing the failures.
 type suspicion struct {
 	lost   int       // how many requests in a row were lost
 	since  time.Time // when the first of those requests was lost
 	atMost int       // the maximum number of keys in the lookup's next batch; 0 means no limit
 }
 
-// countLoss records a lost request. keyCount is the number of keys that the request carried.
+// countLoss records that a request with keyCount keys got no valid response. If that keeps happening, countLoss lowers the
+// size limit for the key's next batch.
 func (s *suspicion) countLoss(keyCount int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
@@ -64,8 +67,8 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter gives slow brokers more time when the Finder retries keys whose requests keep failing (see [isolation]). It
-// returns the timeout for such a retry, given how long a recent request took.
+// timeoutAfter returns the timeout for retrying keys whose requests keep failing (see [isolation]). The argument is how
+// long a recent request took, so that slow brokers get more time.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
@@ -116,9 +119,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding keeps calls from being stranded. While a possibly bad key is retried in isolation, new calls for that key
-// wait (see [pending.isolate]). Call stopHolding whenever l gets no further retry in isolation, to queue an ordinary
-// lookup for those calls. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back while it retried l, a
+// possibly bad key. Call it whenever l won't be retried in isolation again. Otherwise those calls would be
+// stranded. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -165,8 +168,8 @@ func (b *batch) updateSuspicions() {
 // countLostRequest records that a request got no valid response, so that a key that keeps causing such failures can be
 // found. It counts the failure against each lookup that was in the request, and returns those lookups.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
-	// The batch may have pipelined one request per key, which a broker reads in order. In that case only the first
-	// unanswered request failed, and the broker never read the rest.
+	// If the batch pipelined one request per key, count only the first unanswered request as lost. A broker reads requests
+	// in order, so it never read the rest.
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
 	}
@@ -176,8 +179,8 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds a hint to an error message when the evidence points to one bad key rather than to the brokers. Its argument
-// holds the lookups of a request that got no valid response.
+// blame extends a key's error message to say that other keys work, if the evidence points to that key rather than to the
+// brokers. The lookups in lost were sent in a request that got no valid response.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 
@@ -191,9 +194,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt uses the outcome of the finished batch b to tune the retries of possibly bad keys (see [isolation]). Slow
-// responses lengthen the timeout, and repeated failures add a backoff. The argument loss is nil unless b failed in a way
-// that one bad key could explain (see breaksRequests).
+// adapt updates the timeout and the backoff for retries of suspects (see [isolation]) after the batch b has finished. Slow
+// responses lengthen the timeout, and repeated failures add a backoff. The argument `loss` is b's error if one bad key
+// could have caused it (see breaksRequests), and otherwise nil.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

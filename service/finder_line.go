@@ -42,8 +42,8 @@ func (n *line) enqueue(l *lookup) {
 	n.queues[l.queue()] = append(n.queues[l.queue()], l)
 }
 
-// moveToShortQueue moves a lookup from the queue for large calls to the queue for small calls. Use it when a small call
-// joins the lookup. The entry in the old queue is not deleted, but will be skipped (see waitsIn).
+// moveToShortQueue moves a lookup to the short queue. Use it when a small call needs a key that a large call has already
+// requested. The lookup's entry in the long queue stays there, and is skipped later (see waitsIn).
 func (n *line) moveToShortQueue(l *lookup) {
 	l.long = false
 	if l.queued {
@@ -64,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave removes the queued lookups that nobody needs anymore after a call has stopped waiting. The argument holds that
-// call's results so far. A lookup stays in the queue if another call is still waiting for it.
+// leave withdraws a call that has stopped waiting, so that its unfinished lookups can be dropped from the queue. A lookup
+// stays if another call is still waiting for it. The argument holds the withdrawn call's results so far.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -144,7 +144,7 @@ func replaceFront(queue []*lookup, count int, newFront []*lookup) []*lookup {
 	return queue
 }
 
-// takeAll removes and returns the lookups that are waiting in both queues.
+// takeAll removes all waiting lookups from the line, and returns them.
 func (n *line) takeAll() []*lookup {
 	taken := make([]*lookup, 0, n.queued)
 	for _, l := range n.keys {

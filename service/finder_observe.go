@@ -51,7 +51,7 @@ type Exchange struct {
 // maxTracedCalls is the maximum number of traced calls that one batch's span is linked to.
 const maxTracedCalls = 100
 
-// traced returns ctx if the call is traced, or nil.
+// traced returns ctx if it belongs to a call that is being traced. Otherwise it returns nil.
 func (f *Finder) traced(ctx context.Context) context.Context {
 	if f.cfg.Tracer == nil || !f.cfg.Tracer.Traced(ctx) {
 		return nil

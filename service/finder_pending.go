@@ -77,8 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable lets calls for the same key share one request. It returns the key's unsent lookup, or nil if there is none.
-// Either way, it also returns the queue in which the key belongs.
+// joinable returns the key's unsent lookup, or nil if there is none, and the queue in which the key belongs. A new call
+// can join that lookup, so that calls for the same key share one request.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -86,8 +86,8 @@ func (p *pending) joinable(key string) (*lookup, *line) {
 	return p.fresh.keys[key], &p.fresh
 }
 
-// addAgain queues a retry, and merges it with the calls that have asked for the same key in the meantime. The caller
-// holds Finder.mu.
+// addAgain queues l for a retry. Calls that have asked for the same key in the meantime share that retry.
+// The caller holds Finder.mu.
 func (p *pending) addAgain(l *lookup) {
 	p.mergeHeldCalls(l)
 	if p.f.closed {
@@ -114,8 +114,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues the lookups for a retry once the pause is over. A new call for one of these keys normally doesn't wait
-// for that retry, but is sent separately. See [pending.isolate] for the exception.
+// addLater waits in the background for the duration of pause, and then queues the lookups for a retry. Meanwhile, a new
+// call for the same key gets a separate lookup, unless [pending.isolate] is holding that key back.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -128,8 +128,8 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. Call it after queuing keys, or when a batch has taken its keys or finished.
-// The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. Call it after keys are queued, after a batch takes its keys from the queue,
+// and after a batch finishes. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -217,16 +217,16 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns the total that [pending.capacity] divides by the number of connections to get a batch size. The
-// caller holds Finder.mu.
+// keysToSpread returns how many keys [pending.capacity] should divide among the connections. It counts the queued keys,
+// and sometimes the keys in flight too. The caller holds Finder.mu.
 //
 // For example, take 100 keys and 4 connections. If the total includes the keys already in flight, each batch gets 25 keys.
 // If the total includes only the queued keys, the batches shrink: 25, 19, 14 and so on.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 
-	// Count only the queued keys, so that each batch is smaller than the last. A slow broker then holds up fewer keys. On a
-	// fast link, the extra round trips cost less than waiting for the slowest large batch.
+	// Use shrinking batches if the link is fast or this broker is slower than another. Small batches leave fewer keys
+	// waiting for a slow broker, and on a fast link the extra round trips cost little.
 	if lease.Latency() < fastLink || lease.IsSlower() {
 		return from.queued
 	}

@@ -78,7 +78,8 @@ func timeoutFailure(err error, detail string) *LookupError {
 	return e
 }
 
-// Message says what happened to the key, which broker reported it, and what to do.
+// Message returns the full text of the error for one key. The text says what went wrong, which broker reported the error,
+// and what to do.
 func (e *LookupError) Message(t kafkawire.KeyType, key, answeredBy string) string {
 	var b strings.Builder
 	b.WriteString(partitions.NameKey(t, key))

@@ -84,8 +84,8 @@ func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// maxRechecks returns how many times to retry a key although its error is not retriable. The result is usually 0. But some
-// errors can be the fault of one broker or one connection, so another attempt may succeed.
+// maxRechecks returns how many retries a key gets after an error that isn't normally retriable. Most such errors get none.
+// The exceptions may be the fault of a single broker or connection, so another attempt may succeed.
 func maxRechecks(e *LookupError, brokers int) int {
 	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {

@@ -16,13 +16,13 @@ type sample struct {
 	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the accepted probability that a misleading [sample] looks correct. If the brokers hash keys differently
-// from coordsvc, the sampled keys could still all get the expected coordinators by luck (see [sample.proves]).
+// maxChance is the highest acceptable probability that a [sample] is confirmed by luck. Even if the brokers hash keys
+// differently from coordsvc, each sampled key could happen to get the expected coordinator (see [sample.proves]).
 const maxChance = 1e-9
 
-// newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. It adds keys until there
-// are enough to test coordsvc's hashing against the brokers' (see [sample.proves]). It returns nil if no sample of at most
-// half the keys is large enough.
+// newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. The sample must be large
+// enough to show that coordsvc and the brokers hash keys alike (see [sample.proves]). If that takes more than half of the
+// keys, or is not possible at all, newSample returns nil.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {

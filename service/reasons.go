@@ -15,7 +15,7 @@ import (
 // meaning.
 type Reason string
 
-// The reasons that coordsvc adds to Kafka's names.
+// These reasons are defined by coordsvc, in addition to the names of Kafka's error codes.
 const (
 	ReasonUnsupportedKeyType Reason = "UNSUPPORTED_KEY_TYPE"
 	ReasonTopicMissing       Reason = "INTERNAL_TOPIC_MISSING"
@@ -45,9 +45,9 @@ type Contract struct {
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
 	HTTP int
-	// Happened says what failed. The next field, Do, says how to fix it. Both texts become parts of one error
-	// message, so they are in lower case and have no period. In both texts, %[1]s stands for Kafka's internal
-	// topic, and %[2]s for the quoted key.
+	// Happened says what failed, and the field Do says how to fix it. Both texts become parts of one error
+	// message, so they start in mid-sentence and have no final period. In both, %[1]s stands for Kafka's
+	// internal topic, and %[2]s for the quoted key.
 	Happened string
 	Do       string
 }

@@ -41,9 +41,9 @@ type healthSnapshot struct {
 	health     ClusterHealth
 }
 
-// KeyPartitions returns the counts from the last read by WatchKeyPartitions. The result is nil if there is no read to
-// trust: the pool is not ready, the read failed, or the metadata may be stale or from another cluster. The result omits a
-// key type whose internal topic is missing or hidden from coordsvc. The caller must not change the result.
+// KeyPartitions returns the partition counts from the latest check by WatchKeyPartitions. It omits a key type whose
+// internal topic is missing or hidden from coordsvc. It returns nil if the pool was not ready, if the check failed, or if
+// the metadata may be stale or from another cluster. The caller must not change the result.
 func (s *CoordinatorService) KeyPartitions() []KeyPartitions { return s.lastHealth().partitions }
 
 // ClusterHealth returns the state of the quorum and the disks from the last read by WatchKeyPartitions.

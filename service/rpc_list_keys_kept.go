@@ -36,9 +36,9 @@ type listingSlot struct {
 	expiry    *time.Timer
 }
 
-// find returns the list of keys from which to serve a later page, or nil if ListKeys must read from Kafka again. The list
-// must have been read for the same key type, brokers and partitions (see [keyQuery.selection]). Its slot must also have
-// one of the given ids, which come from the caller's page token.
+// find returns a stored key list from which ListKeys can serve a later page, or nil if there is none. It looks for a
+// [listingSlot] with the given selection (see [keyQuery.selection]) and one of the given ids. The ids come from the
+// caller's page token.
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -53,8 +53,8 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 // keep stores a listing for later pages, and returns the id of its slot. It never overwrites a newer listing of the same
 // selection. If memory is short, it drops the oldest listings, and returns false if that doesn't free enough.
 //
-// A caller with a short timeout may have read only some of the keys. Its listing must not replace a complete one that
-// other callers are paging through, so complete and incomplete listings get separate slots.
+// Complete and incomplete listings are stored separately. Otherwise a caller with a short timeout, who got only some of
+// the keys, could overwrite a complete listing that other callers are paging through.
 func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic refuses a lookup that could have an unwanted side effect. FindCoordinator makes the broker create a
-// missing internal topic such as __consumer_offsets, and a read-only lookup must not cause that. Other lookups are refused
-// if creating the topic hangs on ZooKeeper, because each would block one of the broker's request handler threads.
+// guardInternalTopic refuses a lookup that could do harm by making the broker create a missing internal topic, such as
+// __consumer_offsets. A read-only lookup must never create the topic. Other lookups may, unless the creation hangs on
+// ZooKeeper, because each lookup would then block one of the broker's request handler threads.
 //
 // If the lookup may be sent, both return values are nil. Otherwise guardInternalTopic returns either one failed Result per
 // key, or a gRPC status error for the whole call.
@@ -25,9 +25,9 @@ func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) (
 	}
 }
 
-// refuseIfTopicMissing keeps a read-only lookup from creating the internal topic, which FindCoordinator would do. If the
-// topic is known to exist, it returns nil, and the lookup can go ahead. If the topic seems to be missing, it returns a
-// failed result for each key. A topic that ACLs hide from coordsvc can seem to be missing too.
+// refuseIfTopicMissing returns a failed result for each key if the internal topic seems to be missing, or nil if the
+// lookup can go ahead. A read-only lookup needs this check, because FindCoordinator would create the topic. A topic that
+// ACLs hide from coordsvc can also seem to be missing.
 func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()

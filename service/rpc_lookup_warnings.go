@@ -24,8 +24,8 @@ func (s *CoordinatorService) warning(q *query) *string {
 	return nil
 }
 
-// cutOffSource returns the address of a broker that has returned one of the results although it is cut off from the
-// controllers, or "" if there is no such broker.
+// cutOffSource checks whether any of the results came from a broker that is cut off from the controllers. It returns that
+// broker's address, or "" if there is none.
 func (s *CoordinatorService) cutOffSource(results []Result) string {
 	for _, addr := range s.cluster.CutOff() {
 		if slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy == addr }) {

@@ -8,9 +8,9 @@ import (
 
 const minOvertime = time.Second
 
-// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. One silent broker
-// can use up the whole timeout, and the call must then still compute its verdict and recheck the cluster (LookAgain). The
-// client in package remote allows for this extra time.
+// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. They need it to
+// compute the verdict and recheck the cluster, because one silent broker can use up the whole timeout. The client in
+// package remote extends its own timeout accordingly.
 func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
 // endOfOvertime returns the time by which a call that begins now should have its verdict. That is the call's timeout plus
@@ -29,8 +29,8 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 		left := time.Until(deadline)
 		margin := left - withMargin(left)
 
-		// Requests to Kafka normally stop up to 100 ms before the caller's deadline, so that the response arrives in time (see
-		// withMargin). Give the RPC half of that margin to check the cluster one last time.
+		// withMargin reserves up to 100 ms before the caller's deadline, so that the response arrives in time. Let the last
+		// check of the cluster use half of that reserve.
 		limit = min(limit, left-margin/2)
 	}
 
