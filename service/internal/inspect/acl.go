@@ -60,8 +60,8 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal explains to the user why a broker denied an action, such as "list reassignments". The action must be one that
-// needs DESCRIBE on CLUSTER, so the usual advice is to grant that permission.
+// refusal tells the user why a broker denied an action, such as "list reassignments". Use it only for actions that need
+// DESCRIBE on CLUSTER, because it normally blames the lack of that permission.
 func (view *View) refusal(action string) Cause {
 	// coordsvc already has DESCRIBE on CLUSTER, so advice to grant that permission would not help.
 	if view.SeesAllGroups {
@@ -70,9 +70,8 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether a Metadata response confirms that coordsvc has DESCRIBE_CONFIGS on CLUSTER.
-// [Inspector.Unidentified] advises the user to grant that permission if the result is false. A failed check also returns
-// false, so that the advice isn't lost.
+// mayDescribeConfigs reports whether Metadata confirms that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if
+// it can't tell, so that [Inspector.Unidentified] still advises the user to grant that permission.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

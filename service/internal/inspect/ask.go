@@ -89,8 +89,8 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Until the first result
-// or error arrives, it starts another copy after each interval, up to maxCopies in total.
+// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. It starts one more copy
+// of the request after each interval, until maxCopies are running or one of them has succeeded or failed.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

@@ -203,8 +203,8 @@ func findingOf(code kafkawire.ErrorCode) Finding {
 	}
 }
 
-// ping checks only that a coordinator responds, and marks the keys as Serving and OnlyPinged. Before Kafka 0.10 it sends
-// no request, and takes the open connection as proof.
+// ping checks that a coordinator responds. If so, it marks the keys as Serving, and sets OnlyPinged to show that nothing
+// more was checked. For a broker older than Kafka 0.10, ping sends no request and trusts the open connection.
 func ping(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
 	if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 would list all topics
 		if err := lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse)); err != nil {

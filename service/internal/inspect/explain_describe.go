@@ -258,9 +258,8 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused records an error code that a coordinator returned instead of a description. The code determines e.Finding if it
-// means that access is denied, or that the broker doesn't serve the key's partition. Any other code goes into
-// e.DescriptionNotSeen.
+// refused records an error code that a coordinator returned instead of a description. If access is denied, or the broker
+// doesn't serve the key's partition, refused updates e.Finding. For other errors, it sets e.DescriptionNotSeen.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))

@@ -44,8 +44,8 @@ func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, k
 		return found, nil
 	}
 
-	// Every attempt failed, at least for some keys. If a broker did return results for the individual keys, prefer the most
-	// recent of those to an error for the whole call.
+	// No broker gave fully reliable results. Fall back to the latest doubtful results, if there are any, because a result
+	// for each key is more useful than one error for all of them.
 	if last := doubtful.Load(); last != nil {
 		return *last, nil
 	}

@@ -88,8 +88,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		m.Partitions = new(uint32(has.Partitions))
 		d.Unassigned = d.Unassigned && has.Partitions == 0
 
-		// A rebalance waits for members to give up partitions, but some Kafka versions don't report which partitions are left
-		// to give up. So look for members that haven't reached the group's new epoch.
+		// Find the members that the rebalance is waiting for. Some Kafka versions don't report which partitions a member still
+		// has to give up, so check instead whether the member's epoch is behind the group's.
 		outdated := d.State == "Reconciling" && has.Epoch < a.Epoch
 		switch {
 		case has.Epoch == kafkawire.EpochLeft:

@@ -31,8 +31,8 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 		return false
 	}
 
-	// Offset commits can hang while an in-sync follower is dead. From Kafka 4.0 on, our OffsetFetch request would hang with
-	// them and delay other calls, so skip the check in that case.
+	// Skip the check if an in-sync follower may be dead, because offset commits can then hang. From Kafka 4.0 on, our
+	// OffsetFetch request would hang too, and delay other calls.
 	commitsMayWait := e.Partition != nil && e.Partition.SilentFollowers(view.Evidence) != nil
 	hasOffsets := d.Protocol == "consumer" || d.Protocol == "streams" || d.Protocol == ""
 	return hasOffsets && !commitsMayWait
@@ -131,9 +131,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 // of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
 // [pendingOffsets]).
 //
-// A nil result makes the request ask for all of the group's committed offsets. That is a last resort for a group whose
-// topics are unknown or have too many partitions. The response to such a request misses any partition whose very first
-// commit is stuck in an open transaction.
+// If the group's topics are unknown or have too many partitions, selection returns nil, and OffsetFetch then returns all
+// of the group's committed offsets. That is a last resort, because it misses a partition whose very first commit is stuck
+// in an open transaction.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

@@ -32,8 +32,8 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 	}
 
-	// q.MaySee restricts the caller to some keys, but covers only the requested key type. Don't look at another type for
-	// such a caller: a query for a group could otherwise reveal a forbidden transactional id.
+	// Skip the search if q.MaySee limits which keys the caller may see. That filter covers only the requested key type, so a
+	// query for a group could reveal a forbidden transactional id.
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}

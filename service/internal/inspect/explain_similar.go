@@ -59,9 +59,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closest returns the most similar name in lists for each key, or "" if no name is within a few typos. It skips the key
-// itself and the names that maySee rejects. The second result is how many names it went through. If ctx ends during a long
-// search, closest returns no names.
+// closest returns, for each key, the most similar other name in lists, or "" if none is within a few typos. It skips the
+// names that maySee rejects. The second result is how many names it went through. If ctx ends during a long search,
+// closest returns no names.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

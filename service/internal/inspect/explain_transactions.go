@@ -16,8 +16,8 @@ import (
 // PrepareCommit or PrepareAbort. A healthy transaction can show them briefly too, so they are a problem only if they persist.
 
 const (
-	// stuckAfter is how long a state must persist to count as stuck. A call that is close to its deadline uses a shorter
-	// time, but at least minStuckAfter.
+	// stuckAfter is how long a symptom, such as pending offsets, must last before a key counts as stuck. A call that is
+	// close to its deadline uses a shorter time, but at least minStuckAfter.
 	stuckAfter    = 2 * time.Second
 	minStuckAfter = 500 * time.Millisecond
 	// firstPause is the time between the first two checks of a key that seems stuck (see [keyCheck]). The pause doubles

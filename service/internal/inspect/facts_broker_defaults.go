@@ -19,9 +19,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas of all brokers. [Inspector.readDefault] needs a topic
-// that inherits the default, and choosing an internal topic avoids waiting for the list of user topics. The result is the
-// zero value if no internal topic inherits the default.
+// internalDefault returns the highest default min.insync.replicas of all brokers, using an internal topic that inherits
+// the default (see [Inspector.readDefault]). If there is no such topic, it returns the zero value. A user topic would work
+// too, but coordsvc would have to wait for the list of user topics.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -55,8 +55,9 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection if they are asked for broker configs. The pool normally uses the
-	// same request to verify a broker's node id. So ask only the verified brokers, which should tolerate the request.
+	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the brokers whose
+	// node id the pool has verified. The pool normally does that by requesting broker configs, so these brokers should
+	// tolerate the request.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -131,8 +132,8 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// The broker seems to be down: it was already late earlier in the call, or didn't even return Metadata. Its default
-		// min.insync.replicas may not matter then, so leave that decision to package verdict (see [Facts.Unread]).
+		// The broker seems to be down, because it was late earlier in the call, or didn't even return Metadata. Just record
+		// that its default is unknown, and let package verdict decide whether that matters (see [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

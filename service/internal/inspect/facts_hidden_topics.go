@@ -52,9 +52,10 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics, when a broker's log directories could not settle that. The arguments tell
-// whether Kafka authorized a Metadata request for a random topic name. In practice only a wildcard permission covers such
-// a name, so an authorized request suggests that coordsvc sees all topics (see [Visibility.Likely]).
+// guess estimates whether ACLs hide topics, for a broker on which the search for hidden topics could not be completed.
+// mayDescribeRandom and err are the outcome of a Metadata request for a random topic name. In practice only a wildcard
+// permission covers such a name, so if Kafka allowed the request, coordsvc probably sees all topics (see
+// [Visibility.Likely]).
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
@@ -82,8 +83,9 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	}
-	// The broker stores these topics, but the snapshot doesn't list them. Either an ACL hides such a topic, or it was just
-	// created or deleted. To find out, request the topics by name: Kafka then says which ones coordsvc may not describe.
+	// The broker may store topics that the snapshot doesn't list. Such a topic is either hidden by an ACL, or
+	// was just created or deleted. Request these topics by name, because Kafka then returns an authorization
+	// error for the hidden ones.
 	omitted := slices.DeleteFunc(slices.Clone(stored), s.has)
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {

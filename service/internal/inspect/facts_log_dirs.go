@@ -44,8 +44,8 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
-		// A shared result leaves out the topics that the requesting call saw in Metadata. If that Metadata is older than ours,
-		// an ACL may since have hidden one of those topics, and we would miss it. In that case, ask the broker again.
+		// The result may come from another call, and then leaves out the topics in that call's Metadata. If that Metadata is
+		// older than ours, ask the broker again, so that we don't miss a topic that an ACL has hidden in the meantime.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}
@@ -99,5 +99,5 @@ func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 	return err
 }
 
-// Transient marks the response as needing memory only while it is decoded, for the memory accounting in package reads.
+// Transient is a marker method. It tells package reads to count this response's memory only during decoding.
 func (*logDirs) Transient() {}

@@ -34,8 +34,8 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether the cluster may have a broker that Metadata doesn't list right now. If so, waiting could bring
-// that broker back.
+// MayReturn reports whether waiting might bring back a broker that Metadata doesn't list right now. It returns false if
+// there is no sign that the cluster has such a broker.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 

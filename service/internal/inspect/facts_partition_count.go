@@ -26,7 +26,7 @@ type Resize struct {
 	NotSeen Cause
 }
 
-// Gap describes the failed check for the user, with NotSeen as its cause. Call it if NotSeen is set.
+// Gap returns a [Gap] that tells the user that coordsvc could not check the partition count. Call it if r.NotSeen is set.
 func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
@@ -103,7 +103,7 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 // old count returns a different coordinator for some of the keys.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
-	// These keys are made up so that they spread over the partitions (see [scatteredKey]).
+	// These made-up keys are spread over the partitions (see [scatteredKey]).
 	keys   []string
 	lookUp LookUp
 
@@ -130,8 +130,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that asks one broker for the coordinators of all of s.keys. The flag "allowed" remembers
-// whether ACLs permitted the previous such request, so that the next one can skip testing the permission.
+// lookUpAll returns a request that asks one broker for the coordinators of all keys in s.keys. Unless allowed is true, the
+// request first tries a single key, to see whether ACLs permit the lookup. After looking up all keys, it updates allowed
+// for later requests.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.

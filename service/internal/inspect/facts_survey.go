@@ -94,8 +94,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 }
 
 // askLeaders asks the leaders of an internal topic, in parallel, whether they act as coordinators, and records the
-// outcomes in topic.Responses. It skips the brokers in "except". The result says why the question can't be asked, for
-// example for lack of a permission.
+// outcomes in topic.Responses. It skips the brokers in "except". If something rules out this check, such as a missing
+// permission, askLeaders returns that cause.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -123,8 +123,8 @@ func (s *Survey) addLoading(topic *Topic) {
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 
-	// The rest applies only to transactions. After a change of the partition count, a transaction coordinator may keep
-	// reporting that it is loading, so remove those reports from s.Loading.
+	// After a change of the partition count, a transaction coordinator may keep reporting that it is loading. So also remove
+	// the entries of s.Loading that are about the transaction topic.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}
@@ -154,6 +154,5 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 // can't filter by state and lists all groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
-// Transient is a marker method for package reads, which tracks the memory of responses. It says that this response is
-// dropped right after decoding.
+// Transient tells the memory accounting in package reads that this response is dropped right after decoding.
 func (*unusedGroups) Transient() {}

@@ -22,7 +22,7 @@ const (
 
 // Settings are the topic configs that matter when a broker stops.
 type Settings struct {
-	// MinInSync is min.insync.replicas, or 0 if it is not known. NotSeen says why coordsvc could not read it.
+	// MinInSync is min.insync.replicas. It is 0 if coordsvc could not read that config. NotSeen, if set, gives the reason.
 	MinInSync int32
 	NotSeen   *Cause
 	// Unclean reports that unclean.leader.election.enable is true, so an out-of-sync replica can become the leader.
@@ -217,9 +217,9 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted double-checks the topics that the given map marks as deleted, and updates their entries. A new topic also
-// looks deleted to a broker that hasn't heard of it yet. So confirmDeleted requests the configs again, from the broker
-// whose Metadata listed these topics.
+// confirmDeleted double-checks the topics that the given map marks as deleted, because a new topic also
+// looks deleted to a broker that hasn't heard of it yet. It requests their configs from the broker whose
+// Metadata listed them, and updates the map.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

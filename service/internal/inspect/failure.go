@@ -56,7 +56,7 @@ func timedOut(err error) bool {
 }
 
 // isPlainTimeout reports whether a request simply ran out of time. It is false if a Kafka quota delayed the request, or if
-// the pool held it back behind an unanswered one ([pool.OverdueError]).
+// a request may be stuck in a broker (see [pool.OverdueError]).
 func isPlainTimeout(err error) bool {
 	return timedOut(err) && !isThrottled(err) && !failed(err).Overdue
 }

@@ -47,9 +47,9 @@ type Cause struct {
 	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
 	// the field Final is set.
 	Failed bool
-	// Overdue reports that the request failed with a [pool.OverdueError], so a longer timeout usually won't help. If that
-	// error suggests a ZooKeeper outage, the field ZooKeeper is set too. If retrying later won't help either, the field
-	// Final is set.
+	// Overdue reports that the request failed with a [pool.OverdueError], so a longer timeout usually won't help. The other
+	// two fields are copied from that error: ZooKeeper means that ZooKeeper is probably down, and Final means that retrying
+	// later won't help either.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -46,7 +46,8 @@ var mayBeStarting = Cause{Text: "the list is empty, and this Kafka version doesn
 type listID struct {
 	node    int32
 	keyType kafkawire.KeyType
-	// loadingOnly marks a request that only checks whether the broker is loading, and returns no keys.
+	// loadingOnly is set if the request just checks whether the broker is still loading coordinator state. Such a request
+	// returns no keys.
 	loadingOnly bool
 }
 
@@ -126,8 +127,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 }
 
 // checkServing sets k.Incomplete if the broker's list may lack keys, for example because a partition is still loading. It
-// returns true to tell the caller that asking the broker again wouldn't help. The argument "why" must come from an earlier
-// call to [Inspector.askLeader].
+// returns true if the caller should stop asking the broker, because a retry wouldn't help. Call [Inspector.askLeader]
+// first, and pass the Cause that it returns as the argument "why".
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -23,8 +23,8 @@ type Count struct {
 	// topic's partitions are unknown.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that the count may be too low because of a failure, such as a timeout. A missing ACL is not such a
-	// failure, and neither is a broker's lack of support for listing this type of key.
+	// Cut reports that the count may be too low because of a failure, such as a timeout. It is not set merely because an ACL
+	// is missing, or because a broker doesn't support listing this type of key.
 	Cut bool
 
 	loading []int32
@@ -65,9 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// servesMadeUpKey reports whether a leader has answered a request about a made-up key without an error, such as an ACL
-	// denial. Call it only for the leaders that i.Keys has just asked. Other goroutines may still be storing the responses
-	// of the remaining leaders.
+	// servesMadeUpKey reports whether a leader has accepted a request about a made-up key. An ACL denial
+	// doesn't count. Call it only for the leaders that i.Keys has just asked, because other goroutines may
+	// still be storing the responses of the rest.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 
 	// ACLs may hide keys from the count, so check for that. Skip the check if coordsvc was just allowed to describe a
@@ -87,8 +87,8 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	}
 }
 
-// Count returns the number of keys in each partition of the topic, by partition index. It counts the keys that the
-// partitions' leaders have listed. Each returned [Gap] says what could not be counted or checked, and why.
+// Count returns the number of keys in each partition of the topic, by partition index. A key counts only if the leader of
+// its partition has listed it. Each returned [Gap] says what could not be counted or checked, and why.
 func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	keys = make(map[int32]uint32, len(t.Partitions))
 	incomplete := map[Cause][]int32{}
@@ -127,9 +127,10 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader. It returns nil if
-// there is no such gap. The callback selects the partitions to check. Call Leaderless even if all brokers are up, because
-// a partition can stay leaderless for a moment after its broker has started.
+// Leaderless returns a [Gap] that says which keys can't be listed because their partitions have no leader.
+// It checks only the partitions that the callback selects, and returns nil if they all have a leader or if
+// keys of this type can never be listed. Call it even if all brokers are up, because a partition can stay
+// leaderless for a moment after its broker has started.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
@@ -160,8 +161,8 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// Find out whether coordsvc may see all transactional ids. A permission on CLUSTER makes all groups visible, but there
-	// is no such permission for ids. So ask about a made-up id, and assume that an ACL that covers this id covers them all.
+	// Find out whether coordsvc may see all transactional ids. Unlike for groups, no permission on CLUSTER guarantees that.
+	// So ask about a made-up id: if Kafka allows access to it, assume that Kafka allows access to every id.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		// Any broker will do, because a broker checks the ACLs even for an id that it doesn't coordinate.
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})

@@ -63,11 +63,11 @@ func selects(list []int32, n int32) bool {
 }
 
 // coordinators returns the brokers that ListKeys must ask, which are normally the leaders of the topic's partitions. The
-// two lists are the user's filters, by node id and by partition index. An empty list filters nothing out.
+// arguments brokers and indexes are the user's filters, by node id and by partition. An empty filter allows everything.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 
-	// The partitions may be unknown, and then any broker could be a coordinator.
+	// If the topic's partitions are unknown, any broker could be a coordinator.
 	if t.Size() == 0 {
 		nodes = view.Brokers
 	}

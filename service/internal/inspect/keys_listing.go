@@ -77,8 +77,8 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	}
 }
 
-// Stateless returns a [Gap] for the brokers whose groups can't be filtered by state, or nil if there are none. Such
-// brokers are too old to report whether a group is "Stable" or "Empty", for example.
+// Stateless returns a [Gap] for the brokers that are too old to report the states of their groups, such as Stable or
+// Empty. Their groups can't be filtered by state. It returns nil if there is no such broker.
 func (l *Listing) Stateless() []Gap {
 	var nodes []int32
 	for _, of := range l.lists {

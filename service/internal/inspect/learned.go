@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A learned value holds the facts about one cluster that an Inspector remembers between calls.
+// learned holds the facts about one cluster that an Inspector remembers between calls.
 type learned struct {
 	generation int64 // the cluster that these facts belong to; see [pool.Cluster.Generation]
 

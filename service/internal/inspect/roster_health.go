@@ -72,7 +72,8 @@ func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*Vi
 	return newView(m, nil), nil
 }
 
-// StatesGap returns the gap to report when [Inspector.BrokerStates] fails with err.
+// StatesGap returns a [Gap] that says that coordsvc could not check the health of the brokers. Pass it the error from
+// [Inspector.BrokerStates].
 func StatesGap(err error) Gap {
 	return Gap{Kind: GapBroker, Fact: "the health of the brokers", Cause: failed(err)}
 }

@@ -205,8 +205,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// Report a missing response as a failed check, except if a failed follower explains it. A share coordinator responds
-		// only after its pending writes commit, and those writes hang while an in-sync follower is down.
+		// If the broker didn't respond, report that coordsvc could not check it. Skip the report if an in-sync
+		// follower seems to have failed. That would explain the silence, because a share coordinator responds
+		// only after its pending writes commit.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -247,17 +248,17 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps a new share coordinator from being reported as broken during the seconds that it takes to create
-// its partitions. If the unserved partitions of the broker are all new, allowForCreation marks them as
-// [partitions.CannotTell]. It then returns a Cause that explains this to the user.
+// allowForCreation excuses a broker that is probably still creating its partitions of the share state topic, which takes
+// some seconds. If the broker's unserved partitions are all new, allowForCreation marks them as [partitions.CannotTell],
+// and returns the explanation for the user. Otherwise it returns the zero Cause.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
 	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
 
-	// A partition counts as old once it is past its first leader epoch. An old partition may really have failed to load,
-	// whereas a new one started out empty and had nothing to load.
+	// A partition is old if it is past its first leader epoch. Only an old partition can have failed to load, because a new
+	// one starts out empty.
 	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
 		return Cause{}
@@ -266,9 +267,9 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
-// probeIfAllowed asks the broker whether it serves the keys, and returns Kafka's error codes. Kafka logs
-// every key that ACLs deny. So while coordsvc's permission is in doubt, probeIfAllowed tries a single key
-// first, and stops if that key is denied.
+// probeIfAllowed asks the broker whether it serves the keys, and returns Kafka's error codes. Kafka logs every key that
+// ACLs deny. So if coordsvc's permission for groups or transactional ids is in doubt, it tries a single key first, and
+// stops if that key is denied.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -299,8 +300,8 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 // checkLeadership finds out whether a broker is still the leader of the partitions in indexes. Call it after the broker
 // has rejected a request for each partition, and has named another broker as the coordinator.
 //
-// checkLeadership reads the broker's own Metadata. If that no longer shows the broker as a partition's leader, the
-// partition is marked as [partitions.HasLeft] in t.Responses.
+// checkLeadership requests Metadata from that same broker. Each partition that the broker no longer leads is marked as
+// [partitions.HasLeft] in t.Responses.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
@@ -314,9 +315,9 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 		return err
 	}
 
-	// A broker can reject our request for a partition that it still leads. Presumably it used an old partition count, and so
-	// hashed our key to the wrong partition (see facts_partition_count.go). Such a rejection says nothing about the
-	// partition that we meant, so discard it.
+	// Discard the rejections for partitions that the broker still leads, because they say nothing about those partitions.
+	// The broker probably hashed our keys with an old partition count, and so checked the wrong partitions (see
+	// facts_partition_count.go).
 	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -355,8 +356,8 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 
-	// Give each partition a placeholder, which the loop below replaces with a key that hashes to that partition. The highest
-	// partition numbers can keep the placeholder, because t.Size is too small if Metadata left out partitions.
+	// probeKey is a placeholder until the loop finds a key for the partition. If Metadata left out partitions, t.Size is too
+	// small, so no key hashes to the highest partition numbers. Their placeholders then stay in the result.
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)
@@ -371,16 +372,15 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key names a group and a topic partition, and Kafka logs an error if that partition doesn't exist. Made-up share
-// keys therefore borrow the partitions of t, which are known to exist.
+// A share key names a group and a topic partition. A made-up share key names one of t's own partitions, because Kafka logs
+// an error for a partition that doesn't exist.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return scatteredKey(uint32(n))
 	}
 	size := len(t.Partitions)
 
-	// coordsvc sends one request per share group. To save requests, use all partitions with one group id before moving on to
-	// the next id.
+	// Put as many keys as possible in the same share group, because coordsvc needs one request per group.
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// probe asks a broker whether it serves the keys, like [pool.Lease.Probe]. Brokers reject the empty transactional id, so
-// that id is replaced with likeEmpty, an id that hashes to the same partition.
+// probe asks a broker whether it serves the keys, like [pool.Lease.Probe]. Because brokers reject an empty transactional
+// id, probe sends likeEmpty in its place. Both ids hash to the same partition.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
 		keys = slices.Clone(keys)
@@ -32,7 +32,8 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 		return enough / 2
 	}
 
-	// Use a third of the call's remaining time, which leaves time for other requests. A slow network may need longer.
+	// Wait for a third of the call's remaining time, so that other requests get the rest. Wait longer if that is too short
+	// for the network's latency.
 	deadline, _ := ctx.Deadline()
 	return max(enough*3/2, time.Until(deadline)/3)
 }

@@ -18,7 +18,8 @@ type Watch struct {
 	generation int64                     // identifies the cluster that denied these facts; see [pool.Cluster.Generation]
 }
 
-// A watchedFact identifies something that Kafka may forbid a Watch to read, such as the configs of one internal topic.
+// A watchedFact identifies one thing that a [Watch] reads, such as the configs of an internal topic. The Watch uses it to
+// remember which requests Kafka has denied.
 type watchedFact struct {
 	keyType kafkawire.KeyType
 	kind    GapKind

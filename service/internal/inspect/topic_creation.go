@@ -56,9 +56,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup keeps a lost FindCoordinator response from holding up the pool. The pool waits for such a response
-// because the broker may still be creating the internal topic, with one thread blocked. If the topic turns out to exist,
-// checkLostLookup tells the pool to stop waiting.
+// checkLostLookup tells the pool to stop waiting for an unanswered FindCoordinator request if the internal topic exists by
+// now. The pool waits because one of the broker's threads may still be blocked creating that topic. But once the topic
+// exists, the response has probably just been lost.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -79,8 +79,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether lookups hang, as they can while a broker waits for ZooKeeper to create the internal topic.
-// It sends a real lookup, normally for keys[0] alone. It skips the lookup if there is no such risk (see
+// lookUpTrialKey sends a trial lookup, normally for keys[0] alone, to see whether lookups hang. They can hang while a
+// broker waits for ZooKeeper to create the internal topic. No trial is sent if a lookup can't cause that wait (see
 // [Inspector.MayCreateTopic]).
 //
 // A true result means that the caller can look up all its keys without the risk of blocking a broker thread.

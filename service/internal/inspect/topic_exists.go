@@ -34,8 +34,8 @@ type Absence struct {
 // topic is known to exist. It returns an Absence if the topic is missing, or if coordsvc can't tell. The error wraps
 // [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// TopicAbsent remembers that a topic exists (see [Inspector.learned]), so later calls normally send no request. This
-// matters most with old brokers, where the check needs Metadata for all topics, which can be megabytes long.
+// Once TopicAbsent has found the topic, it remembers that (see [Inspector.learned]), so later calls normally send no
+// request. This matters most with old brokers, where the check needs Metadata for all topics, which can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
@@ -74,8 +74,8 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 			return absence, err
 		}
 
-		// If no broker has ever responded, the bootstrap addresses may be wrong. "coordsvc watch" and the console should show
-		// that error at once.
+		// Don't retry if no broker has ever responded. The bootstrap addresses may be wrong, and "coordsvc watch" and the
+		// console should show the error at once.
 		hasEverResponded := !i.cluster.Status().LastResponse.IsZero()
 		if hasEverResponded && pause(ctx, retryAfter) == nil {
 			continue
@@ -125,8 +125,8 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is how much time checkMissing gives a broker before treating it as too slow to wait for. On a slow
-// network, checkMissing allows more time.
+// minConfirmWait is the lower bound for how long checkMissing waits for a slow broker. The wait grows with
+// the network's latency.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
@@ -227,8 +227,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// One broker can settle whether the topic exists, by serving a key or by returning its list of keys, even an empty
-		// one. A broker that doesn't support or allow listing counts as having returned an empty list.
+		// One broker is enough to decide. If it serves a key, the topic exists. If it returns an empty list of keys, the check
+		// ends without such proof. A broker that doesn't support or allow listing counts as returning an empty list.
 		if serves.Load() || hasList.Load() {
 			onConclusive()
 		}
@@ -244,8 +244,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a [request] that asks one broker whether it coordinates any of the keys. If the broker serves or is
-// loading one, the request sets *serves. The request returns the keys that ACLs denied, with their error codes.
+// probeUntil returns a [request] that probes the keys at one broker, until *serves is true or the keys run
+// out. The request sets *serves if the broker serves or is loading a key. Its result maps the keys that ACLs
+// denied to their error codes.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

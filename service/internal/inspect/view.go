@@ -127,9 +127,9 @@ const (
 	Unlisted
 )
 
-// bareView builds a view from the Metadata of one broker, without checking the other brokers or the quorum.
-// It reads no topic configs, so its requests never wait for ZooKeeper. If the broker is old, bareView may
-// also ask whether it has an authorizer.
+// bareView builds a [View] from the Metadata of one broker, without checking the other brokers or the quorum. It reads no
+// topic configs, so its requests never wait for ZooKeeper. An old broker may get an extra request (see
+// [View.checkAuthorizer]).
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -257,8 +257,8 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
 
-	// Newer brokers need no check. Metadata v8 shows coordsvc's permissions, and v10 also distinguishes denied topics from
-	// missing ones.
+	// Skip the request if Metadata has already told us enough. From v8 on, Metadata shows coordsvc's permissions. But before
+	// v10, a topic that looks denied may really be missing, so such a topic still needs the check.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
@@ -401,7 +401,7 @@ func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]
 		switch {
-		// If t.unconfirmed is set, View.correctMissing has already added a gap for the topic.
+		// Skip a topic that coordsvc failed to confirm as missing, because it already has a [Gap] (see [View.correctMissing]).
 		case t.State == Hidden && t.unconfirmed == nil:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.needsExistenceCheck && view.configsFailure.Failed { // the topic may simply not exist, so don't blame an ACL

@@ -85,7 +85,8 @@ var errNotIdentified = errors.New("coordsvc could not check which broker respond
 // broker is behind each address, but pauses those checks after a failure (see [pool.Cluster.IDsPaused]). During the pause,
 // a broker with an unverified address counts as not checked, even if it seemed to respond.
 //
-// There is an exception if no address at all is verified, as happens on some Kafka-compatible systems.
+// On some Kafka-compatible systems, no address is verified. In that case, only the brokers that have rejected requests for
+// their own partitions count as not checked.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -93,8 +94,7 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// If no address at all is verified, doubting them all would discard every response. In that case, doubt only a broker
-		// that has rejected requests for a partition that it leads.
+		// Normally, doubt every unverified broker. But if no address at all is verified, that would discard every response.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -136,9 +136,9 @@ func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to another broker, and returns nil if it finds no proof of
-// that. Pass the keys that were listed at this address. A broker lists only its own keys, so looking up their coordinator
-// reveals which broker sent the list (see [pool.Lease.Identify]).
+// findAddressProblem returns a problem if it can prove that the node's address leads to another broker, and otherwise nil.
+// The last argument holds the keys that the broker at this address has listed. A broker lists only the keys that it
+// coordinates, so looking them up reveals which broker it is (see [pool.Lease.Identify]).
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -150,8 +150,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// The broker's address is worth checking if we are about to accept its list of keys as complete. A check is also
-	// worthwhile if the broker rejects requests for partitions that it leads, which is typical of a wrong address.
+	// Check the broker's address in two cases: before we accept the list as complete, and when the broker refuses partitions
+	// that it leads. Such refusals are typical of a wrong address.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -164,9 +164,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals double-checks keys that their coordinator seems not to serve. The coordinator's address may lead to
-// another broker, which would reject these keys even if the coordinator is healthy. If the address does prove wrong,
-// checkRefusals changes each key's finding to Unreachable.
+// checkRefusals checks whether a coordinator's address leads to the wrong broker. That would explain why the given keys
+// were refused, even if the coordinator is healthy. If the address proves wrong, each key's finding becomes Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -190,9 +189,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists handles two addresses that lead to the same broker, and so return the same groups or transactional
-// ids. It empties the duplicate list and marks that list as incomplete. [Inspector.checkList] looks for wrong addresses
-// too, but finds them only if coordsvc has permission to describe the keys.
+// dropDuplicateLists empties a broker's list of keys, and marks it as incomplete, if it duplicates the list of another
+// broker. That happens when two advertised addresses lead to the same broker. Unlike [Inspector.checkList], which also
+// detects wrong addresses, this check needs no permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -15,9 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read lets a caller fetch the view in its own way. Nil means [Inspector.bareView]. To keep the view fresh, the function
-	// must not reuse a Metadata request that was sent before the given time. It isn't called if the first Metadata response
-	// already gave an up-to-date view.
+	// read fetches the view. Nil means [Inspector.bareView]. To keep the view fresh, the function must not reuse a Metadata
+	// request that was sent before the time in its last argument. currentView skips the function if the first Metadata
+	// response already gave an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -148,8 +148,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes lets [Inspector.probeIfAllowed] send all its keys at once if ACLs don't restrict coordsvc, which saves a
-// round trip. By default, that method tries a single key first, because Kafka logs every key that ACLs deny.
+// allowProbes checks whether the view shows that ACLs don't restrict coordsvc. If so, it lets [Inspector.probeIfAllowed]
+// send all keys at once, which saves a round trip. By default, probeIfAllowed tries a single key first, because Kafka logs
+// every key that ACLs deny.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file tells a restarting broker from one with a failed disk. With ZooKeeper, the two can look the same: Metadata
-// lists the broker, but all its replicas are offline. So coordsvc asks that broker directly, and blames the disk only if
-// the broker reports one of its own replicas as offline.
+// This file finds out whether a broker has a failed disk or is only restarting. With ZooKeeper, the two can look the same:
+// Metadata lists the broker, but all its replicas are offline. So coordsvc asks that broker directly, and blames the disk
+// only if the broker reports one of its own replicas as offline.
 
 // confirmDisks removes false reports of failed disks from the view. If a broker seems to be merely restarting, it is
 // removed from each partition's OnFailedDisk list.
@@ -70,8 +70,8 @@ func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, erro
 	return m.offline, err
 }
 
-// keepsRunning reports whether Metadata lists a broker, and the broker doesn't seem to be starting or shutting down. Only
-// then does an offline replica mean a failed disk.
+// keepsRunning reports whether a broker is listed in Metadata and doesn't seem to be starting or shutting down. An offline
+// replica is evidence of a failed disk only on such a broker.
 func (view *View) keepsRunning(node int32) bool {
 	return view.Brokers.Has(node) && !view.restarting.Has(node)
 }

@@ -102,13 +102,13 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is the base timeout for reading the state of the controller quorum with [quorumIfQuick]. To allow for a slow
-// network, quorumFor adds twice the time that the [firstResponse] took.
+// quickQuorum is the base timeout for reading the controller quorum in the mode [quorumIfQuick]. To allow for a slow
+// network, quorumFor adds twice the duration of the call's first Metadata request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. If Kafka might deny the
-// request, or the cluster is Redpanda, quorumFor may skip the request and return nil. With quorumAlways, it never skips
-// the request.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. Unless use is quorumAlways,
+// it returns nil without asking if the first Metadata response suggests that Kafka would deny the request, or that the
+// cluster is Redpanda.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER, the same permission that lets coordsvc see all groups. Treat Redpanda like a
 	// cluster that would deny the request.
@@ -125,15 +125,14 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the state of the controller quorum. Concurrent calls share one read from Kafka. To keep the result
-// fresh, a call uses only a read that started after the time in the argument "began".
+// sharedQuorum returns the state of the controller quorum. Concurrent callers share one query to Kafka. To keep the result
+// fresh, sharedQuorum accepts only a query that started after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
-	// would need another connection.
+	// roll.sources lists the up-to-date brokers. Start with the second one, because the call is already reading Metadata
+	// from the first, and another request there would need another connection.
 	sources := rotate(roll.sources, 1)
-	// A ZooKeeper cluster that is migrating to KRaft has a quorum too, which [Quorum.checkMigration] tests with a request
-	// that brokers forward. That test works only on brokers other than the one that Metadata names as the controller. So
-	// move the controller to the end of sources.
+	// Until the cluster is known to use KRaft, it may be migrating from ZooKeeper. [Quorum.checkMigration] then tests the
+	// quorum, but that doesn't work on the broker that Metadata names as the controller. So ask that broker last.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -180,14 +179,13 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a migration to KRaft from hiding the controller quorum. During a migration, only some brokers
-// support DescribeQuorum, so coordsvc may have asked the wrong broker and skipped the quorum check. requireQuorum marks
-// such a check as failed.
+// requireQuorum marks a skipped check of the controller quorum as failed if some broker supports DescribeQuorum. The check
+// can be skipped during a migration to KRaft, when coordsvc asks a broker that doesn't support the API yet.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 
-	// The pool may still be connecting to the brokers that support DescribeQuorum, so call requireQuorum only after
-	// gathering the other facts.
+	// quorumDescribers knows only the brokers that the pool has connected to. To give the pool time to connect, callers must
+	// gather the other facts before they call requireQuorum.
 	if wasSkipped && i.quorumDescribers() != nil {
 		view.Quorum = &Quorum{NotSeen: Cause{Text: "no broker that supports DescribeQuorum responded in time", Failed: true}}
 	}
@@ -205,8 +203,8 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 }
 
 // A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, not counting the time to
-// get the first connection. One API call may have to sit through several requests in a row, because concurrent calls share
-// them. So the clock keeps running when a request times out and another soon follows.
+// get the first connection. The clock keeps running if a request times out and another soon follows. That is because
+// concurrent API calls share these requests, so one call may have to wait for several in a row.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -264,11 +262,11 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether the last wait for the controller quorum is over. If so, the next request restarts the clock
-// (w.since). The caller holds w.mu.
+// isIdle reports whether coordsvc is not waiting for the controller quorum. A request that is sent while w is idle begins
+// a new wait, and resets w.since. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// A request that ends without a timeout sets w.since to w.ended, which ends the wait at once. After a timeout, the wait
-	// stays open for minSilence, so that a prompt retry can continue it.
+	// If the last request did not time out, w.since equals w.ended, and the wait is over. If it did, the wait lasts for
+	// another minSilence, so that a prompt retry keeps the clock running.
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 

@@ -28,7 +28,7 @@ type rollCall struct {
 	// sources are the brokers whose metadata is up to date (see chooseSources and dropBehind), in random order. The one that
 	// sent the call's first Metadata response comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view was built from the call's first Metadata response. It is nil if that response may be out of date (see
+	// view is the [View] built from the call's first Metadata response. It is nil if that response may be out of date (see
 	// chooseSources).
 	view *View
 }
@@ -98,9 +98,8 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 	}
 }
 
-// askForLists runs one round of the roll call. It asks the given brokers for their broker lists, waits briefly, and
-// records the replies in r. It skips brokers that were already asked, that r.mayAsk rejects, or that are not in
-// r.first.nodes.
+// askForLists asks the given brokers which brokers they list in Metadata, waits briefly, and records the replies in r. It
+// skips a broker that was already asked, that r.mayAsk rejects, or that the call's first Metadata response didn't list.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -163,8 +162,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Right after startup, coordsvc has yet to connect to most brokers, and each may be as slow as the first one. So the
-	// wait is a multiple (slowFactor) of the time that the first request or a dial took.
+	// Allow slowFactor times as long as the first request or the last successful dial took. Right after startup, coordsvc
+	// still has to connect to most brokers, and each may be as slow as the first one.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -188,8 +187,8 @@ func (r *rollCall) isUnanimous() bool {
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 
-	// Discard the view from the first Metadata response, which may be stale. To save a request, the loop restores the view
-	// if the broker that supplied it is up to date and still lists the same brokers.
+	// The view from the first Metadata response may be stale. Keep it only if the broker that sent it is up to date and
+	// still lists the same brokers. Keeping the view saves a request.
 	r.view = nil
 	for _, node := range sources {
 		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
@@ -204,7 +203,8 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// Skip the replies that match the first broker list, because all the given nodes appear in that list.
+		// A reply that equals the list from the first Metadata response can't rule out any node, because that list has all the
+		// given nodes.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
@@ -315,8 +315,9 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan helps a call avoid waiting for slow brokers. It returns the brokers of the view, leaving out those that
-// timed out or took at least d when asked for their broker lists.
+// quickerThan returns the brokers that are not slow, so that a call can avoid long waits. A broker is slow
+// if it timed out or took at least d in the [rollCall]. If no quick broker is known to have up-to-date
+// metadata, quickerThan returns all brokers.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]

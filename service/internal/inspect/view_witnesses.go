@@ -30,9 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses chooses the brokers for the second round of the check for stale metadata. If coordsvc has seen a sign of
-// a fault by then, such as a lagging voter, it chooses every broker. Otherwise the brokers that matter to the call
-// (plan.concerned) are enough.
+// laterWitnesses chooses the brokers to ask in the second round of the check for stale metadata. It normally returns those
+// that matter to the call (plan.concerned). It returns every listed broker if the view or the quorum shows a sign of a
+// fault, such as a lagging voter.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -73,8 +73,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	}
 }
 
-// replicasOf makes currentView check the brokers on which the given keys depend: the replicas of each key's partition.
-// Assign the result to viewPlan.concerned.
+// replicasOf returns a function that lists the brokers with a replica of any of the keys' partitions. Assign it to
+// viewPlan.concerned to make currentView check those brokers.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
