@@ -31,9 +31,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns a hint for the case that several followers lag behind one and the same leader: check that they can
-// connect to that leader. It returns "" if none of the given brokers is such a follower. The hint begins with a space, so
-// that it can be appended to other advice.
+// Advice returns a hint to check that lagging followers can connect to their leader. It applies if one of the given
+// brokers lags behind a single leader, and another follower also lags behind only that leader. Otherwise Advice returns
+// "". The hint begins with a space, so that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

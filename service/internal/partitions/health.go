@@ -106,7 +106,7 @@ func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	return nodes
 }
 
-// DiskProblem returns a clause about brokers with a failed log directory.
+// DiskProblem returns a clause such as "broker 2 is up, but one of its log directories has failed", for use in a message.
 func DiskProblem(nodes []int32) string {
 	return english.Brokers(nodes) + english.Form(len(nodes), " is up, but one of its log directories has", " are up, but a log directory of each has") + " failed"
 }

@@ -68,8 +68,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage collects the nodes that the operator should bring back. The argument lists the nodes that the operator has given
-// up on with --ignore-broker.
+// Outage returns the nodes that the operator should bring back. It leaves out the ignored nodes (from --ignore-broker),
+// unless their state is BrokerSilent.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
@@ -108,9 +108,8 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll helps callers avoid giving the same advice twice. It reports whether [Outage.Advice] already says what to do
-// about stopped controllers and about brokers that are cut off from the controllers. Advice lists those steps as
-// preparation for restarting an unresponsive broker.
+// CoversAll reports whether [Outage.Advice] includes the steps for stopped controllers and for brokers that are cut off
+// from the controllers. Callers use it to avoid repeating those steps.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to

@@ -42,9 +42,9 @@ func (l Loss) Condition() string {
 	return "If " + english.Brokers(l.Brokers) + l.form(" is", " are") + " permanently lost"
 }
 
-// Repair returns the advice for lost brokers or disks. In a message, this advice comes after the clause from
-// [Loss.Condition]. No repair works without a controller. So if the controller quorum or ZooKeeper is down, the advice is
-// to restore the quorum or ZooKeeper first.
+// Repair returns the advice for lost brokers or disks. It is shown after a clause such as "If broker 3 is permanently
+// lost" (see [Loss.Condition]). If the controller quorum or ZooKeeper is down, the advice is to restore it first, because
+// no repair works without a controller.
 func (l Loss) Repair(e *Evidence) string {
 	if e.ZooKeeperDown {
 		return "Restore ZooKeeper first, because no repair works without it. See " + quorumPage + "."
