@@ -35,8 +35,8 @@ type (
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 
-	// Yielding gives the call's Kafka requests a lower priority than coordinator lookups. The context is canceled when a
-	// response would exceed the memory limit, except in an [Optional] read.
+	// Give the call's Kafka requests a lower priority than coordinator lookups. Keep the cancel function, to abort the call
+	// if a response would exceed the memory limit. An [Optional] read doesn't abort the call.
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
@@ -121,12 +121,12 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// A Need above Max tells the client that a retry is pointless, so don't overstate Need. Start with only the bytes that
-	// were just denied.
+	// Count only the bytes that were just denied, to begin with. The estimate must not be too high, because if it exceeds
+	// the memory limit, the client is told that a retry is pointless.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 
-	// If no other call holds memory, a retry would need just as much, so add what this call already holds. Competing calls
-	// can change the order of this call's reads, so with competition a retry might hold less at once.
+	// If this call is the only one that holds memory, add its bytes to Need, because a retry would need them too. Otherwise
+	// leave them out: other calls can change the order of this call's reads, so a retry might hold less at once.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -14,9 +14,9 @@ import (
 // normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, with its own reads and its own maxLargeResults, for urgent calls such as ok-to-stop. They
-	// use it while a list call (see [ForList]) holds a large result. Without bypass, list calls that are stuck on a hung
-	// broker could use up that limit and block the urgent calls.
+	// bypass is a second Shared for urgent calls such as ok-to-stop. It runs its own reads, and counts separately toward
+	// maxLargeResults. An urgent call switches to it while a list call (see [ForList]) holds a large result for the same ID.
+	// Otherwise list calls that are stuck on a hung broker could use up the limit and block urgent calls.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -65,8 +65,8 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that a finished read's result stays available for sharing. It helps a call that began
-	// before the read, but was busy with other requests and asks for the data late.
+	// keepFor is the longest time that the result of a finished read can still be shared. Keeping the result helps a call
+	// that began before the read, but was busy with other requests until the read was over.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults limits how many large copies of the same data, such as one broker's groups, a [Shared] keeps in
@@ -89,14 +89,14 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions). Such a call can hold a large result for a
-// long time, and a [Shared] delays new reads while too many are held. The mark lets urgent calls, such as ok-to-stop,
-// avoid that delay (see Shared.bypass).
+// ForList marks ctx as belonging to ListKeys or ListPartitions. These calls can hold large results for a long time, and a
+// [Shared] delays new reads while too many large results are held. The mark lets other calls, such as ok-to-stop, avoid
+// that delay (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the given
-// [Reader]. Callers must not modify the value, because other calls may have it too. The value never comes from a request
-// that started before the time "began", which is usually the start of the calling RPC.
+// [Reader]. It never uses a request that started before the time in began, which is usually the start of the calling RPC.
+// Callers must not modify the value, because other calls may have it too.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -137,8 +137,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// The shared read may itself have been held up, for example by a lack of memory. If its longest delay (w) explains less
-	// than half of the call's wait, record only the general cause SharedRead.
+	// Blame the shared read's longest delay, such as a wait for memory, if it explains at least half of the call's wait.
+	// Otherwise record the general cause SharedRead.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -146,14 +146,14 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave records that one user of the shared read r is done with it. When the last user leaves, the memory that is charged
-// for the result is freed, and new calls can no longer share that result.
+// leave records that one user of the shared read r is done with it. If the result counts against the memory limit, the
+// last user to leave frees its memory, and new calls can no longer share it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	// Keep the result while it has users. A result that doesn't count against the memory limit may stay even without users,
-	// until [Shared.forget] removes it.
+	// There is nothing to free if the result still has users, or if no memory is charged for it. In the second case, calls
+	// can go on sharing the result until [Shared.forget] removes it.
 	if r.users--; r.users > 0 || r.account.size() == 0 {
 		return
 	}
