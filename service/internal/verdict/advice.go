@@ -9,9 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice with two options: remove a risk with the remedy, or accept the risk by adding the flags to the
-// command. The field flags is empty if the operator should not accept the risk, for example when the remedy is simply to
-// stop fewer nodes.
+// A choice is advice that lets the operator either remove a risk or accept it. The field remedy says how to remove the
+// risk, and flags holds the command-line flags that accept it. If the operator should not accept the risk, flags is empty.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -40,8 +39,8 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns r's advice for a report that has the given reasons. The other reasons can change which --ignore flags
-// the advice offers.
+// stepsAmong returns the steps of r's advice. The argument lists the reasons that are reported together with r, because
+// they affect which --ignore flags to suggest.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -118,8 +117,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// The cause "3 topics have only one replica" could be false, because t.obstacle may apply to just one of the topics. So
-	// use the more general wording for several topics.
+	// t.obstacle is only the worst obstacle among the topics, so "3 topics have only one replica" could be false. Use more
+	// general words if there are several topics.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

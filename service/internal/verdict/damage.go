@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// A damage counts the partitions that are already failing or under-replicated, before any broker is stopped. It groups
-// them by the symptom that their clients see.
+// A damage value counts the partitions that are already failing or under-replicated, before any broker is stopped. It has
+// a separate count for each symptom, such as a missing leader.
 type damage struct {
 	failures // of user topics
 
@@ -62,8 +62,8 @@ func (r *Report) IsOutage() bool {
 	return r.facts.Evidence.Frozen || r.damage.fails() || r.unserved != nil
 }
 
-// stuckPartitions counts the partitions whose leader or in-sync follower has failed, although Kafka still lists that
-// broker.
+// stuckPartitions counts the partitions in which a broker has failed, but Kafka still shows it as the leader or as an
+// in-sync follower.
 type stuckPartitions struct {
 	byLeader, byFollower tally
 }

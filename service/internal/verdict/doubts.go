@@ -66,9 +66,9 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the verdict must be Unknown because of gap, a fact that one broker failed to
-// return (see [inspect.Facts.Unread]). It returns false if that broker doesn't respond at all, because the
-// rule brokerSilent handles that case.
+// needsFact reports whether a fact that one broker failed to return (see [inspect.Facts.Unread]) matters enough to make
+// the verdict Unknown. It returns false if that broker doesn't respond at all, because a separate rule (brokerSilent)
+// handles that case.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
@@ -281,9 +281,9 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the internal topics for which coordsvc could not check one kind of fact, such as
-// min.insync.replicas. It skips topics that don't matter to the verdict. The other results say what the operator should
-// do, and whether a retry may be enough for all these topics.
+// topicsWithGap returns the names of the internal topics for which coordsvc could not check the given kind of fact, such
+// as min.insync.replicas. It skips topics that don't matter to the verdict. It also returns advice for the operator.
+// waitingHelps is true if a retry may succeed for all the returned topics.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

@@ -110,8 +110,9 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the out-of-sync replicas that the operator should wait for. It leaves out those on stopping brokers. It
-// also leaves out replicas that a reassignment is still copying, because a copy may take hours.
+// awaited returns the out-of-sync replicas that the operator should wait for. It leaves out those on stopping or ignored
+// brokers. It normally also leaves out replicas that a reassignment is still copying, because a copy may take hours. See
+// [Stop.blocksMove] for the exception.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
@@ -119,8 +120,8 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether to treat a reassignment to the given broker as stuck, because the broker is known not to be
-// running. The result can be true only for the is-whole command, and is false for a broker in --ignore-broker.
+// blocksMove reports whether a reassignment to the given broker counts as stuck. It does if the command is is-whole, the
+// broker is known not to be running, and --ignore-broker doesn't name the broker.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -142,8 +143,9 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether one of the brokers to stop has a replica of p on a failed disk. Repairing the disk requires
-// stopping that broker, so the verdict must not refuse the stop just because p is already failing.
+// repairs reports whether the planned stop may be for a disk repair, because a stopping broker has a replica
+// of p on a failed disk. The repair requires stopping that broker, so the verdict must not refuse the stop
+// just because p is already failing.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is a problem that waiting can't fix, such as a replication factor of 1, or too many brokers stopping

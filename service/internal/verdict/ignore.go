@@ -56,9 +56,9 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether the is-whole command should complain that p has no leader. There is no complaint if the
-// operator has given up on all of p's replicas with --ignore-broker (see [Stop.isGone]). For ok-to-stop, the result is
-// always false.
+// awaitsLeader reports whether p has no leader, and has a replica that the operator hasn't given up on with
+// --ignore-broker (see [Stop.isGone]). This matters only to the "is-whole" command, so for "ok-to-stop" the
+// result is false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
@@ -71,8 +71,8 @@ func (s *Stop) noteIndispensable(p *placement) {
 	}
 }
 
-// abandoned returns the brokers that the advice must not tell the operator to start. These are the brokers in
-// --ignore-broker, minus any that a partition needs to get a leader again (s.indispensable).
+// abandoned returns the brokers that the operator has given up on with --ignore-broker, so that the advice doesn't say to
+// start them. An ignored broker is not abandoned if a partition can't get a leader without it (see s.indispensable).
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

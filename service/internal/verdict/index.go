@@ -126,7 +126,8 @@ func (s *Stop) addResilientTopics() {
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 
-	// The index omits the topics that can safely lose any one broker, because [Stop.addResilientTopics] counts those.
+	// The index from [Judge.IndexByBroker] leaves out the topics that can safely lose any one broker. They need no check
+	// here, and [Stop.addResilientTopics] adds them to the totals.
 	if s.usesIndex() {
 		return topicsAt(topics, s.byBroker[s.Brokers[0]])
 	}

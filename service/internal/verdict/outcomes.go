@@ -12,7 +12,8 @@ import (
 // their next leader.
 type Outcome struct {
 	Fate partitions.Fate
-	// NextLeader is the broker that takes over, if the fate is Moves.
+	// NextLeader is the broker that would become the leader of these partitions. It is set only if Fate is
+	// [partitions.Moves].
 	NextLeader int32
 	// Cause says why the partitions would fail. It is "" if they wouldn't fail, or would fail for different causes.
 	Cause      string

@@ -38,9 +38,8 @@ type matcher struct {
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space in which [matcher.match] tracks the names that still fit the pattern. The index is the
-	// number of characters that the stars so far stand for. After reading "a*c", matching[0] holds the names that begin like
-	// "ac", matching[1] like "a?c", and matching[2] like "a??c".
+	// matching is scratch space for [matcher.match]. matching[n] holds the names that fit the pattern so far if its stars
+	// match n characters in total. For example, after "a*c", matching[2] holds the names whose beginning fits "a??c".
 	matching []nameSet
 }
 
@@ -106,8 +105,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch updates matcher.matching for a "*" in the pattern. A star can skip any number of characters, and
-// the index counts the characters skipped so far. So a name in matching[1], for example, is added to
+// stretch updates matcher.matching for a "*" in the pattern. A star can stand for any number of characters,
+// so stretch copies each name to all higher indexes. For example, a name in matching[1] is added to
 // matching[2], matching[3] and so on.
 func stretch(matching []nameSet) {
 	var earlier nameSet

@@ -34,8 +34,8 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. With that flag, the operator accepts that the stop
-// may break the controller quorum, or that coordsvc can't read the quorum.
+// skipsQuorum reports whether --ignore-quorum is set and applies to this stop. The flag allows a stop even if it may break
+// the controller quorum, or if coordsvc can't read the quorum.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -47,11 +47,12 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority returns a reason if the quorum still has a leader but has already lost its majority. Kafka then can't move
-// partition leaders, so even --ignore-quorum doesn't allow a broker to stop. Call lostMajority only if that flag is set.
+// lostMajority is the quorum check that remains when --ignore-quorum is set, and must be called only then. It returns a
+// reason against stopping a broker if the quorum has already lost its majority, although it still has a leader. Without a
+// majority, Kafka can't move partition leaders.
 func (s *Stop) lostMajority() *Reason {
-	// There is nothing to report if --ignore-quorum takes effect, as it does while the quorum works. Without a list of
-	// voters, coordsvc can't tell whether the majority is lost.
+	// Report nothing if --ignore-quorum applies, for example because the quorum still works. Also report nothing if the
+	// voters are unknown, because coordsvc then can't tell whether the majority is lost.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}
@@ -63,7 +64,8 @@ func (s *Stop) lostMajority() *Reason {
 // noMajority returns a reason if the controller quorum would lack a majority of up-to-date voters after the stop. Kafka
 // needs that majority to move partition leaders, so the rule applies even if no voter stops.
 func noMajority(s *Stop) *Reason {
-	// With --ignore-quorum, the stop may break the quorum. Check only whether the majority is already lost.
+	// With --ignore-quorum, the operator accepts that stopping the nodes could break the quorum. So check only whether the
+	// majority is already lost.
 	if s.IgnoreQuorum {
 		return s.lostMajority()
 	}

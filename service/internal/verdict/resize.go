@@ -61,8 +61,8 @@ func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns a [doubt] for each internal topic whose partition count is unchecked because a request failed or an
-// ACL is missing. A missing ACL alone doesn't make the verdict Unknown.
+// resizeDoubts returns a [doubt] for each internal topic whose partition count could not be checked because of a failed
+// request or a missing ACL. Only a failed request makes the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), isDoubt) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

@@ -213,8 +213,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the summary's sentences on what the operator should do next. They normally address the given Reason,
-// which is the problem that the headline names.
+// action returns the part of the summary that tells the operator what to do next. The advice is normally about the
+// argument `lead`, which is the problem in the summary's headline.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

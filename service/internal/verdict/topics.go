@@ -76,8 +76,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to the tally t, and records why it is at risk: lagging replicas, a failed disk or an [obstacle]
-// (a problem that waiting can't fix). It reports whether waiting would help the partition.
+// count adds a partition that is at risk to the [tally] t, and reports whether waiting would help the partition. It also
+// records the cause in t: lagging replicas, a failed disk or an [obstacle] (a problem that waiting can't fix).
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
@@ -102,8 +102,8 @@ type UserTopics struct {
 	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker. The command
 	// is-whole stops no broker, and counts the whole cluster instead. Ignored topics are left out.
 	Checked, CheckedPartitions int
-	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts those that would fail if the brokers
-	// stopped.
+	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts the topics whose Effect
+	// is WritesFail or worse.
 	Affected, AtRisk int
 	// Worst lists up to maxListed affected topics whose names the caller may see, worst first.
 	Worst []AffectedTopic

@@ -78,8 +78,8 @@ type Reason struct {
 	// verdict Unknown can be either, so the rule that creates it must decide. For all other verdicts, [Reason.complete] sets
 	// isFault to true.
 	isFault bool
-	// covers is an optional filter for the facts that coordsvc could not check. It returns true if Reason.action already
-	// says what to do about the given fact, so that a client need not show that fact separately.
+	// covers reports whether Reason.action already says what to do about a fact that coordsvc could not check. A client then
+	// need not show that fact separately. The function may be nil.
 	covers func(inspect.Gap) bool
 	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
@@ -98,9 +98,8 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete fills in the rest of a Reason that the given rule has returned. It sets Name and Verdict from the rule, and
-// gives empty fields their defaults. If r.outageFirst is set, it puts s.outage, the advice for bringing back failed nodes,
-// in front of r.Advice.
+// complete fills in the rest of a Reason that the given rule has returned. Name and Verdict come from the rule, and empty
+// fields get their defaults. If r.outageFirst is set, the advice for bringing back failed nodes is prepended to r.Advice.
 func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
@@ -151,8 +150,8 @@ func (j *Judge) Stop(nodes []int32) *Report {
 }
 
 // Whole checks whether the cluster is healthy, for the is-whole command. Nothing is being stopped, so the verdict is never
-// NotSafe. The arguments add expectations: each given node must be running, and each host in absentHosts is reported as
-// having no running broker.
+// NotSafe. The user expects the given nodes to be running. absentHosts lists the hosts where the user expects a running
+// broker, but coordsvc has found none.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
@@ -228,9 +227,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading picks the reasons that the report's message names. A real problem in Kafka tells the operator more
-// than a check that coordsvc could not make. So the result is the most severe of the real problems, or all
-// reasons if there is no real problem.
+// leading returns the reasons to mention in the report's message. These are the most severe of the real
+// problems in Kafka, which tell the operator more than a check that coordsvc could not make. If there is no
+// real problem, leading returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
