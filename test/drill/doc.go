@@ -20,8 +20,9 @@
 //
 // # States
 //
-// Each seed selects a Kafka version, replication factors, values of min.insync.replicas and faults. In the description
-// of a state, A is the active controller (or broker 1, if the controller is dedicated), and B and C are the other brokers.
+// A state is one scenario of the drill. Its seed selects a Kafka version, replication factors, values of
+// min.insync.replicas and faults. When the drill prints a state, it names the brokers A, B and C. A is the active
+// controller, or broker 1 if the controller is dedicated.
 //
 // Out of ten seeds:
 //
@@ -60,10 +61,10 @@
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name coordsvc's own problem, such as a slow
 //     link. A single cut connection doesn't justify such an answer, because coordsvc must retry the request.
 //
-// A transient fault hits the follower of a partition with two replicas, so the ISR shrinks to just the
-// leader. It is then wrong to answer SAFE for that leader, or to call the cluster healthy. The ISR counts as
-// shrunk while both unaffected brokers report it that way. coordsvc gets a grace period of one second,
-// because the ISR may shrink while an answer is on its way.
+// Transient faults have a rule of their own. The faulty broker is the follower of a partition with two replicas, so that
+// partition's ISR shrinks to just the leader. While both other brokers report this ISR, coordsvc must not answer SAFE for
+// the leader, or say that the cluster is healthy. coordsvc gets a grace period of one second, because the ISR may shrink
+// while an answer is on its way.
 //
 // With unlucky timing, a transient fault tests nothing. So a repetition counts toward REPEATS only if both of these hold:
 //   - The polled commands answered SAFE or "healthy" before the fault, and again after the repair.
