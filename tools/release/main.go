@@ -4,7 +4,7 @@
 //	go run -C tools/release . all        also the chart, archives, deb, rpm, an SBOM, checksums
 //	go run -C tools/release . rootfs DIR the files of the image for this machine
 //
-// To build for fewer platforms, add them as arguments to "image" or "all", as in "all linux/amd64".
+// To build for only some platforms, name those platforms after "image" or "all", as in "all linux/amd64".
 //
 // Releases are reproducible: the same commit and Go version create the same bytes on every machine. That is why the
 // files contain no time other than the commit time, and no name of a user, a host or a directory. The command needs no
