@@ -45,7 +45,7 @@ func documentedBlocks(t *testing.T, language string) []string {
 	return blocks
 }
 
-// buildProgram compiles a Go file, and returns the path of the program.
+// buildProgram compiles the given Go source code, and returns the path of the executable.
 func buildProgram(t *testing.T, source string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "lookup")
