@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// oneBroker stands in for coordsvc on a Kafka cluster with one broker. The example can't use the real service, because
-// every module that a test of this package imports ends up in the go.sum of the package's users.
+// oneBroker is a fake coordsvc service whose Kafka cluster has a single broker. The example can't use the real service,
+// because any module that this package's tests import ends up in the go.sum of the package's users.
 type oneBroker struct {
 	coordsvcv1.UnimplementedCoordinatorServiceServer
 }
@@ -27,7 +27,8 @@ func (oneBroker) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordin
 	return resp, nil
 }
 
-// startCoordsvc serves oneBroker. It returns the address, and a function that stops the server.
+// startCoordsvc starts a gRPC server for the fake service [oneBroker]. It returns the server's address, and a function
+// that stops the server.
 func startCoordsvc() (string, func()) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
