@@ -68,7 +68,8 @@ func TestLookupPrintsJSONInTheRESTFormatForEveryKeyType(t *testing.T) {
 	}
 }
 
-// The address accepts connections but never responds. The command must say so, and show the state "down", not "untried".
+// This broker accepts connections but never responds. "coordsvc brokers" must describe that symptom, and list the broker
+// as "down" rather than "untried" in its table.
 func TestBrokersCommandReportsAnUnresponsiveBrokerAsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
@@ -403,7 +404,7 @@ func TestDemoExampleCommandsUseTheProgramPathThatTheUserRan(t *testing.T) {
 	require.Equal(t, "'./my tools/coordsvc'", ownCommand("./my tools/coordsvc"))
 }
 
-// The grpcurl command that the demo prints must work whether or not grpcurl is installed.
+// The demo prints a grpcurl command. If Go is installed but grpcurl is not, that command must start grpcurl through Go.
 func TestDemoSuggestsRunningGrpcurlViaGoIfGrpcurlIsNotInstalled(t *testing.T) {
 	tools := t.TempDir()
 	install := func(name string) {

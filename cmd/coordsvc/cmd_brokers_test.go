@@ -79,8 +79,8 @@ func TestBrokersCommandShowsTheStateAndAPIVersionsOfEachBroker(t *testing.T) {
 			require.WithinDuration(t, time.Now(), b.GetStateSince().AsTime(), time.Minute)
 		}
 
-		// The command must try every bootstrap address and finish before its timeout. It tries them in random order, so the
-		// test runs it several times.
+		// The command must try every bootstrap address, and must finish before its timeout. Repeat the check, because the
+		// command tries the addresses in random order.
 		alias := n.stub(t, kafkatest.StubConfig{Node: 1}) // a second address of broker 1
 		alias.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
 		given := strings.Join([]string{seed, alias.Addr(), "127.0.0.1:1"}, ",")

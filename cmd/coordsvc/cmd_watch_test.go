@@ -81,8 +81,8 @@ func TestWatchPrintsEveryKeyAgainAfterAnOutage(t *testing.T) {
 		got := s.run(t, "watch", "orders", "payments", "--wait=1m", "-o", "json")
 		require.Equal(t, exitOK, got.code, got)
 
-		// After the outage, the results carry a warning until the pool has reconnected to the coordinator. They are printed
-		// again when the warning disappears, so the pattern allows repeats.
+		// After the outage, watch may print the results more than once: first with a warning, and again without the warning
+		// once the pool has reconnected to the coordinator.
 		const results = `.*"key":"orders","coordinator".*\n.*"key":"payments","coordinator".*\n`
 		require.Regexp(t, `^`+results+`(.*"error":.*\n)+(`+results+`)+$`, got.out)
 	})

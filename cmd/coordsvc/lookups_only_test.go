@@ -36,8 +36,8 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// On a cluster without an authorizer, ListBrokers must not advise the user to grant an ACL. That must hold even right
-// after a metrics scrape, which assumes that ACLs may be hiding topics.
+// A metrics scrape doesn't check whether Kafka has an authorizer, and assumes that ACLs may be hiding topics. This
+// assumption must not make a later ListBrokers call suggest an ACL on a cluster without an authorizer.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
@@ -50,7 +50,7 @@ func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 
-		// A scrape doesn't check for an authorizer, because DescribeAcls could make the broker log a denial.
+		// Scrape the metrics first. A scrape sends no DescribeAcls request, because that could make a broker log a denial.
 		n.get(t, i.admin+"/metrics")
 		time.Sleep(100 * time.Millisecond)
 		status, body := n.get(t, i.rest+"/v1/brokers?omitHealth=true")

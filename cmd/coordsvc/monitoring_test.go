@@ -48,9 +48,9 @@ var (
 	}
 )
 
-// A monitoredScene is a cluster state, with the alerts and dashboard tiles that it should produce. The coordsvc that
-// watches this cluster is the Prometheus job "prod". Prometheus also has data from a healthy coordsvc and two unrelated
-// programs.
+// A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it. The test gives
+// coordsvc's metrics for that cluster the Prometheus job name "prod". It also adds three other jobs: a second, healthy
+// coordsvc, and two unrelated programs.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // if true, the bootstrap address is a load balancer that no broker advertises

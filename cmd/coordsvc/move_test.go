@@ -24,7 +24,7 @@ type balancer struct {
 
 func (b *balancer) pointTo(targets ...string) { b.targets.Store(&targets) }
 
-// insertBalancer makes a balancer the only bootstrap address.
+// insertBalancer puts a simulated load balancer in front of the brokers, and makes its address the only bootstrap address.
 func (s *stage) insertBalancer(t *testing.T) *balancer {
 	t.Helper()
 

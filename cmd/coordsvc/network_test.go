@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A network connects the commands, the brokers and the servers of a test.
+// A network is what a test's commands, brokers and servers use to reach each other: real sockets or in-memory connections.
 type network struct {
 	app.Network
 

@@ -38,7 +38,8 @@ type outageAnswer struct {
 	exit     int
 }
 
-// Each of these commands explains a key in partition 43 of its internal topic. Broker 2 leads those partitions.
+// The keys in these "explain" commands all hash to partition 43 of their internal topics. In each topic, broker 2 leads
+// that partition.
 const (
 	explainGroup       = "explain billing-daily"
 	explainTransaction = "explain --type=transaction billing-daily"
@@ -153,8 +154,8 @@ type outageStage struct {
 	firewall kafkatest.Firewall
 }
 
-// startOutage starts the scene's cluster and a service. The service's only bootstrap address is that of the first broker
-// that hasn't crashed.
+// startOutage starts a simulated cluster with the named [democluster.Scene] layout, and runs "coordsvc serve" against it.
+// The only bootstrap broker is broker 1, or broker 2 if broker 1 has crashed.
 func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	s := &outageStage{stage: stage{network: n}, cutOff: scene == "cut-off"}
 	layout := democluster.Scene(scene)
@@ -323,7 +324,7 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf returns the short form of a response that the tests compare (see sceneRow.decision). For ListPartitions, it
+// decisionOf shortens a response to the form that the tests compare (see sceneRow.decision). For ListPartitions, it
 // appends ", serving not seen" if coordsvc could not check whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.decide(resp)

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// behindKroxylicious returns a copy of the stage that connects through a simulated Kroxylicious proxy. The bootstrap port
-// forwards to the brokers in round-robin order. If a broker is down, the proxy itself answers ApiVersions with the given
-// error code.
+// behindKroxylicious returns a copy of the [stage] whose commands connect through a simulated Kroxylicious proxy. The
+// proxy sends bootstrap connections to each broker in turn, starting with firstBroker. When it can't reach a broker, the
+// proxy answers ApiVersions with the given error code.
 func (s *stage) behindKroxylicious(t *testing.T, code kafkawire.ErrorCode, firstBroker int) *stage {
 	t.Helper()
 	standIn := s.network.stub(t, kafkatest.StubConfig{})

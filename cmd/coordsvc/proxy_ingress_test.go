@@ -19,8 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// advertiseRoutes edits a broker's responses for a cluster behind an Ingress. Metadata lists broker N at kafka-N.test:443.
-// A DescribeConfigs request for another broker fails as in Kafka, with an error that names the broker that received it.
+// advertiseRoutes edits a broker's responses to simulate a cluster behind an Ingress, with broker N at kafka-N.test:443.
+// As in Kafka, a broker refuses to describe another broker's configs, and puts its own id in the error.
 func advertiseRoutes(node int32, resp kafkawire.Response) {
 	switch resp := resp.(type) {
 	case *kafkawire.MetadataResponse:

@@ -16,8 +16,8 @@ import (
 
 var offeredFlag = regexp.MustCompile(`--ignore-(quorum|partition-count|(broker|topic) [\w,-]+)`)
 
-// outageScenes lists the simulated cluster states (scenes) that is-whole must report as an outage, because a partition fails
-// or the controller quorum is lost.
+// outageScenes names the simulated clusters (scenes) for which "coordsvc is-whole" must report an outage. In each of them,
+// a partition fails or the controller quorum is lost.
 var outageScenes = []string{
 	"damaged", "demo-outage", "failed-disk", "frozen", "loading-logs", "migration-frozen",
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
@@ -76,8 +76,8 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 
 		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
 		for _, reason := range answer.GetReasons() {
-			// If a reason's advice suggested the flag, the rerun must no longer report that reason. With --ignore-broker, the
-			// same goes for every reason that has a list of brokers.
+			// A reason must disappear if its own advice suggested the flag. --ignore-broker must also remove the reasons that
+			// list brokers.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
 			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)

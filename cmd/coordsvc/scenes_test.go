@@ -233,7 +233,7 @@ var scenes = map[string][]sceneRow{
 	},
 }
 
-// Each command is checked through the REST API, the CLI with and without --server, and the web console.
+// This test runs each command with and without --server, and compares the results with the REST API and the web console.
 func TestCommandsAgreeWithRESTAndTheConsoleInAllSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	for name := range scenes {
@@ -303,9 +303,9 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether a test case asks about something for which ListPartitions gives no ok-to-stop
-// verdict. ListPartitions judges only single brokers that appear in Metadata. That rules out whole racks, and broker 4 of
-// the scene "no-listener", which is missing from Metadata.
+// hasNoPerBrokerVerdict reports whether a test case asks to stop a whole rack, or broker 4 of the scene "no-listener",
+// which is missing from Metadata. ListPartitions has no verdict for these cases, because it judges only single brokers
+// that appear in Metadata.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The settings under clusters.<name> override those under kafka, so advice to change a kafka.* setting would be useless.
+// With --cluster prod, a suggested fix must name the setting under clusters.prod. Changing the one under kafka would not
+// help, because the cluster's own setting overrides it.
 func TestSuggestedFixesNameTheConfigKeysOfTheSelectedCluster(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {

@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A fault describes which requests fail. It affects one kind of request. The field "skip" says how many requests succeed
-// first, and the field "times" says how many fail after that. Requests are counted separately for each broker.
+// A fault makes one kind of request fail. For example, with skip=2 and times=1, only the third such request fails.
+// Requests are counted separately for each broker.
 type fault struct {
 	request     string // the name of an API, or "dial"
 	how         faultKind

@@ -55,8 +55,8 @@ func raiseDefaultOfThree(node int32, resp kafkawire.Response) {
 	}
 }
 
-// reportOwnNodeID adds node.id to a broker's configs. As in Kafka, the broker rejects a request for another broker's
-// configs.
+// reportOwnNodeID edits a DescribeConfigs response so that the broker reports its own node.id. If the request was for
+// another broker's configs, the response becomes an INVALID_REQUEST error, as in Kafka.
 func reportOwnNodeID(node int32, resp kafkawire.Response) {
 	configs, ok := resp.(*kafkawire.DescribeConfigsResponse)
 	if !ok || configs.Resources[0].Type != kafkawire.ConfigResourceBroker {

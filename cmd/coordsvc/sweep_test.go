@@ -16,19 +16,20 @@ import (
 // TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
 // that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
 //
-// To reproduce a failure, copy the scene, command and fault from its message into a new case of
-// TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. Run that test repeatedly with -count, because coordsvc
-// chooses brokers at random.
+// To reproduce a failure, add a case to TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. The failure
+// message gives the scene (the simulated cluster's state), the command and the fault. Run that test many times with
+// -count, because coordsvc chooses brokers at random.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
 )
 
-// One in every runsPerService runs of TestSweep uses a long-running service. The other runs use a single command, which is
-// much faster.
+// runsPerService sets how often TestSweep tests a long-running service: once in this many runs. The other runs test a
+// single command, which is much faster.
 const runsPerService = 25
 
-// A sweepRun records the results of one run, and the requests that coordsvc sent while the fault was active.
+// A sweepRun records what coordsvc did under one injected [fault]: the results of the commands, and the requests that it
+// sent to Kafka while the fault was active.
 type sweepRun struct {
 	during []sweepAnswer
 	after  []sweepAnswer // the results a minute after the fault has ended; only for a service
@@ -55,9 +56,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. It must be longer than the commands take, so that runs
-// with and without a fault last equally long. Otherwise their results could differ, because coordsvc reports problems such
-// as a wrong address only after a while.
+// faultDuration is how long [playService] keeps a fault active. Keep it longer than the commands take, so that a run with
+// a fault lasts as long as a run without one. The length of a run can affect its results, because coordsvc reports some
+// problems, such as a wrong address, only after a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -87,8 +88,8 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 	return r
 }
 
-// A sweepTarget says what the sweep runs while the network to Kafka is faulty: a single command, or a long-running
-// service. The field "scene" names the state of the simulated cluster.
+// A sweepTarget is what [TestSweep] runs while the network to Kafka is faulty: a single command, or a long-running
+// service. The field "scene" selects the simulated cluster.
 type sweepTarget struct {
 	scene   string
 	command string        // "" for a service
@@ -111,8 +112,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets randomly chooses the targets for TestSweep. A target can be chosen several times, and its slice has one
-// element for each run.
+// drawTargets randomly chooses a [sweepTarget] for each run of TestSweep. The result maps each chosen target to a list of
+// random numbers, one for each time that the target was chosen.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -226,8 +227,8 @@ func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.
 	}
 }
 
-// Without a controller quorum, Kafka keeps listing a dead broker. The pool then suspects that the broker's address is wrong,
-// but the commands must not report that.
+// The commands must not report WRONG_ADDRESS for a broker that is simply dead. Without a controller quorum, Kafka keeps
+// listing the dead broker, which makes the pool suspect its address.
 func TestDeadBrokerIsNotMistakenForAMisconfiguredAddress(t *testing.T) {
 	t.Parallel()
 

@@ -87,8 +87,8 @@ func (a *unsafeTextAPI) fill(m protoreflect.Message) {
 	}
 }
 
-// value returns a random value for the field. If the field holds a message, the last argument must be an empty message,
-// which value fills in and returns.
+// value returns a random value for the field. For a field of a message type, the caller passes an empty message, and value
+// returns it with random contents.
 func (a *unsafeTextAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
 	number := a.random.IntN(4)
 

@@ -119,8 +119,8 @@ type textCheck struct {
 
 func newTextCheck(t *testing.T) *textCheck { return &textCheck{t: t, api: new(unsafeTextAPI)} }
 
-// repeat calls the function several times, and reseeds the fake API each time. The seeds are fixed, so failures are
-// reproducible.
+// repeat calls the function several times, each time with different random responses from the fake API. The seeds are
+// fixed, so failures are reproducible.
 func (c *textCheck) repeat(times uint64, ask func()) {
 	for seed := range times {
 		c.api.random = rand.New(rand.NewPCG(seed, 0))
@@ -129,7 +129,8 @@ func (c *textCheck) repeat(times uint64, ask func()) {
 	}
 }
 
-// A cancelingBuffer cancels a command as soon as it writes output, because watch and --wait would otherwise keep running.
+// A cancelingBuffer collects a command's output, and cancels the command at the first write. Otherwise watch and --wait
+// would keep running.
 type cancelingBuffer struct {
 	text bytes.Buffer
 	end  context.CancelFunc
