@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// kubernetes lists the newest and the oldest supported Kubernetes version. Each has a directory in tools/kubernetes.
+// kubernetes lists the Kubernetes versions that the chart is tested on. Each has a directory in tools/kubernetes.
 var kubernetes = []string{"1.37", "1.34"}
 
 // helms lists the names of the Helm binaries in .tools.
@@ -506,7 +506,7 @@ func testDrains(t *testing.T, r *release) {
 	})
 
 	check(t, "drain blocks if the disruption budget is 0", func(ctx context.Context) (string, error) {
-		// Patch the budget with kubectl, because the chart rejects a maxUnavailable of 0.
+		// The chart rejects a maxUnavailable of 0, so set that value on the PodDisruptionBudget with kubectl.
 		if _, err := r.kubectl(ctx, "-n", r.namespace, "patch", "poddisruptionbudget", "coordsvc", "--type=merge",
 			`--patch={"spec": {"maxUnavailable": 0}}`); err != nil {
 			return "", err
