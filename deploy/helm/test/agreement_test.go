@@ -73,8 +73,8 @@ auth:
   oidc: {issuer: "https://a", audience: a, ca-file: /j}
 `
 
-// bases are valid configs, which differ mainly in how coordsvc logs in to Kafka. The tests add settings to each of these
-// configs.
+// bases lists the valid configs that the tests use as starting points. They differ mainly in how coordsvc
+// logs in to Kafka.
 var bases = []string{
 	fullSettings,
 	`kafka: {brokers: [a:9092]}`,
@@ -144,9 +144,9 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 	return cases
 }
 
-// "helm template" must reject the configs that coordsvc would reject at startup. The test generates many configs, but Helm
-// is too slow to render them all. So coordsvc's config loader checks them first, and Helm renders only one config for each
-// distinct error. Helm also renders the hand-picked values in the variable "choices".
+// "helm template" must reject the configs that coordsvc rejects at startup. Helm is too slow to render every config that
+// the test generates, so the test picks one for each error message of coordsvc's config loader. It also tries the values
+// in [choices].
 func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	service := configLoader(t.TempDir())
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
@@ -199,8 +199,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// If coordsvc accepts a config without inline secrets, the chart must accept that config too. The test tries handwritten
-// configs with unusual values, and generated configs with many settings.
+// The chart must accept the configs that coordsvc accepts, except those that contain inline secrets. The test tries
+// handwritten configs with unusual values, and generated configs with many settings.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
@@ -208,11 +208,13 @@ func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 		`kafka: {brokers: [a:9092], proxy: "SOCKS5H://u:p%40@[::1]:1080/", address-map: ["a:1 = b:2,a:1=b:2", "[::1]:1=[::1]:3"]}`,
 		`kafka: {brokers: [a:9092], proxy: " 'u:p@a:1080'\n", address-map: "[\"a:1=b:2\", \"[::1]:1=c:3\"]\n"}`,
 		`kafka: {brokers: [a:9092], proxy: "", address-map: "a:1=b:2,\nc:1=d:2\n", sasl: {mechanism: PLAIN, username: "a\n", password-file: /a}}`,
-		// A cluster under "clusters" ignores the shared settings under "kafka" that don't apply to it.
+		// This config is valid because cluster "a" ignores the shared settings that don't apply to it, such as a CRL file
+		// without TLS.
 		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
 	}
 
-	// Extend each base config with every non-secret setting that coordsvc accepts in it.
+	// Make one large test case from each config in "bases": add settings one by one, and keep those that coordsvc accepts.
+	// Leave out secrets.
 	for _, settings := range bases {
 		for _, s := range tableSettings() {
 			more := with(t, settings, s.Path, validValue(s))

@@ -95,9 +95,8 @@ func TestPortForwardInInstallNotesAvoidsLocalPortsBelow1024(t *testing.T) {
 	require.Contains(t, text, "dns:///release-coordsvc-headless.kafka-tools.svc:80 ")
 }
 
-// This test runs the commands from NOTES.txt, except helm and sleep, against a real coordsvc process. There is no
-// Kubernetes cluster, so a script stands in for kubectl. The script reads Secrets from files. It doesn't need to forward
-// ports, because coordsvc runs on the same machine.
+// This test runs the commands from NOTES.txt against a real coordsvc process on the local machine, without Kubernetes. It
+// skips helm and sleep, and replaces kubectl with a script that reads Secrets from files and forwards no ports.
 func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
 	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")
@@ -233,7 +232,8 @@ exec) while [ "$1" != /coordsvc ]; do shift; done; shift; exec "$PROGRAM" "$@" ;
 esac
 `
 
-// runNotes runs the commands in the notes, except helm and sleep, as a shell script, and returns the script's output.
+// runNotes runs the shell commands in text, which is the chart's rendered NOTES.txt, and returns their output. It skips
+// the helm and sleep commands.
 func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]byte, environ ...string) string {
 	t.Helper()
 	bin, secretsDir := t.TempDir(), t.TempDir()

@@ -134,8 +134,8 @@ var invalidValues = []struct {
 	{name: "empty extra object", values: `extraObjects: [{}]`,
 		key: "/extraObjects/0", reason: "want 1"},
 
-	// These cases are mostly values that conflict with each other, or that the schema can't check. The templates reject
-	// them.
+	// The templates reject the following values. Most are settings that conflict with each other, or mistakes that the
+	// schema can't detect.
 	{name: "no brokers", values: `config: {kafka: {brokers: []}}`,
 		key: "config.kafka.brokers", reason: "is empty"},
 	{name: "brokers deleted", values: `config: {kafka: null}`,
