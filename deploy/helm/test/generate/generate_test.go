@@ -1,6 +1,6 @@
-// Package generate writes the chart's generated files, and checks that they are up to date. values.schema.json and
-// README.md come from values.yaml and from coordsvc's table of settings. files/ holds the limits of the settings, and
-// copies of the alert rules and the dashboard.
+// Package generate writes the chart's generated files, and checks that they are up to date. It builds values.schema.json
+// and README.md from values.yaml and coordsvc's table of settings. It also fills the chart's directory "files" with the
+// limits of the settings, the alert rules and the dashboard.
 package generate
 
 import (
@@ -279,8 +279,8 @@ func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			// Check nested fields only if the value has no default. For a value with a default, such as securityContext, the
-			// schema has one description that covers all fields.
+			// Skip the nested fields of a Helm value that has a default, such as securityContext. The schema describes such a
+			// value as a whole.
 			if member["default"] == nil {
 				walk(at+"."+name, member)
 			}
