@@ -173,9 +173,9 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 	require.ErrorContains(t, readClientFile(t, "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=ssl\nssl.ca.location="+dir), "/00000008.0: is larger than 8 MiB together")
 }
 
-// requireLinearTime checks that parsing takes linear time, by comparing the CPU time for one large file with that for 32
-// small files of the same total size. Unlike a fixed time limit, this also works on a busy machine. The callback generates
-// a file's text for a given size. requireLinearTime returns the error from parsing the large file.
+// requireLinearTime checks that parsing takes linear time: it compares the CPU time for one large input with that for 32
+// small ones of the same total size. Unlike a fixed time limit, this also works on a busy machine. The callback returns
+// the settings for an input of a given size. The result is the error from parsing the large input.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (
@@ -196,7 +196,7 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 			small += took
 		}
 
-		// A quadratic parser would need up to 32 times as long for the large file.
+		// With a quadratic parser, the large file would take up to 32 times as long as all the small files together.
 		if large <= tolerance*small {
 			return err
 		}
