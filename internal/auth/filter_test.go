@@ -33,7 +33,7 @@ func TestFilterAllowsOnlyNamesThatStartWithAListedPrefix(t *testing.T) {
 	}
 }
 
-// Each iteration builds a filter from 1,000 prefixes, and checks a name that matches none of them 200,000 times.
+// Each iteration builds a filter from 1,000 prefixes, and calls it 200,000 times with a name that matches no prefix.
 func BenchmarkFilter(b *testing.B) {
 	var prefixes []string
 	for n := range 1_000 {

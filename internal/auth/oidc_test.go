@@ -325,9 +325,9 @@ func TestInvalidOIDCSettingsAreRejected(t *testing.T) {
 	require.NoError(t, err, "an issuer on localhost may use plain HTTP")
 }
 
-// FuzzJWTs checks two properties. An arbitrary token is accepted only if the issuer has signed it. Arbitrary claims that
-// the issuer has signed are accepted only if they have the right issuer and audience, have a subject, and have not
-// expired.
+// FuzzJWTs checks that a random token is rejected unless the issuer has signed it. It also signs random
+// claims with the issuer's key. Such a token must be rejected unless it is unexpired, has a subject, and
+// names the right issuer and audience.
 func FuzzJWTs(f *testing.F) {
 	i := newIssuer(f, false)
 	key := newKey(f, "1", jose.ES256)
