@@ -55,7 +55,8 @@ func TestPropertiesFilePasswordIsReloadedOnlyIfTheUsernameStaysTheSame(t *testin
 	}
 }
 
-// The next connection uses a replaced keystore, even if the store's password has changed too.
+// After the keystore file is replaced, the next connection must use the new keystore, even if its password
+// has changed too.
 func TestKeystoreIsReloadedTogetherWithItsPassword(t *testing.T) {
 	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")

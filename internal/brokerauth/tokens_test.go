@@ -288,9 +288,9 @@ func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 	}
 }
 
-// The OAuth client may try twice: first with its credentials in the header, and then with them in the body. This endpoint
-// reads only one of those places, and answers the other attempt with "there is no client id". The client must not report
-// that error, because the attempt whose credentials were read has a more useful one.
+// The OAuth client may try twice: with its credentials in the header, and then in the body. The test's endpoint looks in
+// only one of those places, and otherwise answers "there is no client id". The client must report the more useful error,
+// from the attempt in which the endpoint found the credentials.
 func TestOAuthTokenErrorBlamesTheBadScopeOrSecretNotTheClientID(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
