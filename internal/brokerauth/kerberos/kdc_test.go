@@ -139,8 +139,8 @@ func TestLoginFallsBackToUDPIfTheKDCRefusesTCP(t *testing.T) {
 	require.ErrorContains(t, err, "is locked")
 }
 
-// strictKDC starts a KDC that requires pre-authentication but never accepts it, and returns the KDC's address. For each
-// attempt, the KDC increments the given counter, waits for the given delay, and then refuses.
+// strictKDC starts a KDC that requires pre-authentication but never accepts it, and returns the KDC's address. The KDC
+// counts each pre-authentication attempt in "failures", and refuses it after the given delay.
 func strictKDC(t *testing.T, failures *atomic.Int32, delay time.Duration) string {
 	t.Helper()
 	return serveTCP(t, func(encoded []byte) []byte {

@@ -17,7 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withRealmLines takes settings from settingsFor, and adds lines to the realm's block in their krb5.conf.
+// withRealmLines copies the settings and their krb5.conf, and adds lines to the realm's block in the copy. The settings
+// must come from [settingsFor].
 func withRealmLines(t *testing.T, settings config.KafkaKerberos, lines string) config.KafkaKerberos {
 	t.Helper()
 	text, err := os.ReadFile(settings.ConfigFile)
