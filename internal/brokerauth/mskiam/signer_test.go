@@ -113,7 +113,7 @@ func TestSigningRegionComesFromSettingThenHostNameThenEnvironment(t *testing.T) 
 	}
 }
 
-// KIP-368 lets a connection re-authenticate without reconnecting.
+// The SASL session lasts ten minutes. The pool must keep renewing it on the same connection (KIP-368).
 func TestConnectionReauthenticatesBeforeItsSessionExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()
