@@ -43,8 +43,8 @@ func TestPackagedFileDocumentation(t *testing.T) {
 					continue // this line is a setting with the same name in another section
 				}
 				given++
-				// Uncommenting a default value must change nothing. A setting without a default may fail to load by itself: for
-				// example, kafka.tls.key-file also needs kafka.tls.cert-file.
+				// Uncommenting a default value must change nothing. Settings without a default are skipped, because some are
+				// invalid on their own. For example, kafka.tls.key-file needs kafka.tls.cert-file.
 				if s.Default != "" {
 					require.NoError(t, err)
 					require.Equal(t, Defaults(), loaded.Settings, "the commented-out value must be the default")

@@ -94,7 +94,8 @@ func TestJSONSchemaAndParserAgreeOnWhichValuesAreWellFormed(t *testing.T) {
 	}
 }
 
-// Names, scopes and secrets may begin or end with quotes or spaces, so Load keeps those. It removes a trailing newline.
+// Load must keep quotes and spaces at either end of a name, scope or secret, because they may be part of the value. A
+// trailing newline is still removed.
 func TestFreeTextSettingsKeepTheirQuotesAndSpaces(t *testing.T) {
 	for _, path := range []string{
 		"kafka.client-id", "kafka.sasl.username", "kafka.sasl.password",
