@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server"
 )
 
-// A client sends the same headers with every request, and does not follow redirects.
+// A client is an HTTP client for the console under test. It adds its headers to every request, and doesn't
+// follow redirects.
 type client struct {
 	t      *testing.T
 	site   *consoletest.Site
@@ -92,8 +93,8 @@ func (r reply) findAll(pattern string) (found []string) {
 	return found
 }
 
-// requireText checks that the page contains the texts in the given order. Unless the page was slow, it also checks the
-// HTTP status.
+// requireText checks the HTTP status, and that the page contains the texts in the given order. It skips the status check
+// if the page has the notice that appears while Kafka is slow.
 func (r reply) requireText(t *testing.T, status int, texts ...string) {
 	t.Helper()
 	rest := r.text()

@@ -18,9 +18,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI is a fake console.API that decodes the same JSON object into each response. It ignores the JSON fields
-// that a response type lacks. There are two exceptions: ListClusters always returns one reachable cluster, and
-// ListPartitions lists only the first broker.
+// A scriptedAPI is a fake console.API that fills its responses from one JSON object, and skips the fields
+// that a response type lacks. ListPartitions keeps only the first broker. ListClusters ignores the JSON, and
+// returns one reachable cluster.
 type scriptedAPI struct {
 	console.API
 
