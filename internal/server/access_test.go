@@ -425,7 +425,8 @@ func openFiles(t *testing.T) int {
 	return len(entries)
 }
 
-// This test checks open file descriptors and the server's count of calls in flight. TestMain checks for leaked goroutines.
+// Refused calls must leave no file descriptor open, and must not stay counted as in flight. Leaked goroutines are caught
+// by TestMain.
 func TestCallsThatFailAuthenticationLeakNoFileDescriptors(t *testing.T) {
 	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
 	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)

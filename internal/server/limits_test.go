@@ -224,8 +224,8 @@ func TestCallsWithMoreThanMaxKeysDoNotReachTheService(t *testing.T) {
 	require.Equal(t, 3, limits.count(LimitKeys))
 }
 
-// When memory runs low, both protocols refuse large calls immediately but still accept small calls. All memory must be free
-// again after the calls have ended.
+// When memory runs low, the server refuses large gRPC and REST calls immediately, but still accepts small calls. All
+// memory must be free again after the calls have ended.
 func TestLargeRequestsAreRefusedNearTheMemoryLimitButSmallOnesSucceed(t *testing.T) {
 	const size = 100_000   // bytes per request; each call reserves about four times as much memory
 	const most = 1_204_000 // the memory limit; large calls may use 3/4 of it, which is enough for two of them

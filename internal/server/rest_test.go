@@ -432,8 +432,8 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
 
-	// A client must get its refusal even if it never finishes sending the body. net/http tries to read the rest of the body
-	// before responding, so the server limits that wait to the header timeout.
+	// The server must deliver its error response even if the client never finishes sending the body. net/http would wait for
+	// the rest of the body first, so the server limits that wait to the header timeout.
 	for head, refusal := range map[string]string{
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",
