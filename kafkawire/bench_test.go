@@ -82,7 +82,8 @@ func hostOf(node int32) string { return fmt.Sprintf("kafka-%d.kafka.svc.cluster.
 //
 //	go test -bench . -run '^$' ./kafkawire
 //
-// In the "unsafe" case, kmsg doesn't copy strings, so they are valid only until the input buffer is reused.
+// The "unsafe/kmsg" case uses kmsg's UnsafeReadFrom, which doesn't copy strings. The decoded strings are then valid only
+// until the input buffer is reused.
 
 func BenchmarkDecodeFindCoordinator(b *testing.B) {
 	for _, rows := range []int{1, 500, 10_000} {

@@ -66,9 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// To save allocations in a large message, the decoder allocates room for later slices in advance. Each allocation is a
-// quarter of the elements decoded so far, but no more than the rest of the message can fill. So after 400 elements, it
-// allocates 100, and a slice with one element leaves 99 free.
+// In a large message, the decoder saves allocations by reserving room for later slices. It reserves up to a quarter of the
+// elements decoded so far, and no more than the rest of the message can fill. For example, after 400 elements it allocates
+// 100, so a slice of one element leaves 99 free.
 func TestDecoderLimitsHowMuchMemoryItPreallocates(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

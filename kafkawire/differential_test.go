@@ -830,8 +830,8 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 
 	switch {
 	case unsupported && theirErr == nil && len(theirs.AppendTo(nil)) < len(src):
-		// This input is an UNSUPPORTED_VERSION response with extra bytes at the end. kmsg ignores the extra bytes, whereas
-		// kafkawire discards everything except the error code.
+		// The input is an UNSUPPORTED_VERSION response with extra bytes at the end. Both decoders accept it, but their results
+		// can differ, because kafkawire keeps only the error code of such a response.
 		require.NoError(t, err)
 		require.Equal(t, &APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, ours)
 	case err == nil && theirErr == nil:

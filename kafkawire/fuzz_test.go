@@ -111,8 +111,8 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 // the runtime's counter is imprecise for small allocations. It still catches an unchecked length field, which allocates
 // megabytes.
 //
-// The runtime also counts the allocations of other goroutines, such as the fuzzer's. So checkAllocation tries up to three
-// times before it fails. A faulty decoder would exceed the limit every time.
+// The test fails only if three attempts all exceed the limit, because the counter includes the allocations of other
+// goroutines, such as the fuzzer's. A faulty decoder would exceed the limit every time.
 func checkAllocation(t testing.TB, bytes int, decode func()) {
 	var grown uint64
 	for range 3 {
