@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver lets a test simulate DNS, including its delays, with the function lookup. The pool calls lookup to resolve
-// host names. The fake dialer sends "kafka:9092" to the fixed address 10.0.0.1.
+// withResolver returns an option that makes the pool call lookup in place of DNS, so that a test controls the results and
+// the delays. Dialing "kafka:9092" also waits for lookup, but then connects to 10.0.0.1 whatever the result.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {

@@ -300,7 +300,7 @@ func TestAcquireStopsWaitingWhenItsContextEnds(t *testing.T) {
 	})
 }
 
-// A dial belongs to the pool. If the caller that caused it gives up, the next caller gets the connection.
+// The pool finishes a dial even if the caller that needed the connection gives up. The next caller gets that connection.
 func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -357,7 +357,8 @@ func TestAcquirePicksOnlyBrokersThatSupportTheRequiredAPIVersion(t *testing.T) {
 		}
 		require.Len(t, got, 2)
 
-		// The only broker with v6 goes down. It may be back soon, so the error is Unreachable and not Unsupported.
+		// The only broker that supports FindCoordinator v6 goes down. The broker may be back soon, so Acquire fails with
+		// Unreachable instead of Unsupported.
 		stubs[2].Down()
 		time.Sleep(time.Second)
 		_, err := c.Acquire(t.Context(), 6)

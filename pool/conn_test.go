@@ -454,9 +454,9 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn lets a test cancel a context at the worst moment: inside SetDeadline, just before the new deadline is
-// set. The test stores the cancel function in the field "end". From then on, each SetDeadline call counts down the field
-// n, and the call that reaches 0 cancels the context.
+// An expiringConn cancels a context at the worst moment: inside SetDeadline, just before the new deadline is set. The test
+// stores the cancel function in the field "end". From then on, each SetDeadline call counts down the field n, and the call
+// that reaches 0 cancels the context.
 type expiringConn struct {
 	net.Conn
 	end     func()
@@ -478,8 +478,8 @@ func (c *expiringConn) SetDeadline(t time.Time) error {
 	return c.Conn.SetDeadline(t)
 }
 
-// Canceling a context aborts a request by setting the connection's deadline to a time in the past. The request may be
-// setting its own read or write deadline at the same moment. That deadline must not undo the cancellation.
+// To abort a canceled request, the pool sets the connection's deadline to a time in the past. If the request sets a read
+// or write deadline at the same moment, the request must still be aborted.
 func TestCancellationThatRacesWithSetDeadlineStillAbortsTheRequest(t *testing.T) {
 	for n, name := range []string{"write deadline", "read deadline"} {
 		t.Run(name, func(t *testing.T) {

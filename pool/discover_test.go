@@ -163,7 +163,8 @@ func TestPoolReconnectsToABootstrapAddressThatComesBack(t *testing.T) {
 	}
 }
 
-// If the pool didn't cancel the dial and the broker rejoined, the pool would have two dials to the same broker.
+// The pool must cancel a pending dial when its broker leaves the cluster. Otherwise there would be two dials to that
+// broker if it rejoined.
 func TestDialIsCanceledWhenItsBrokerLeavesTheCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
@@ -265,7 +266,8 @@ func TestPoolReconnectsToARestartedBrokerWithinSeconds(t *testing.T) {
 	})
 }
 
-// The pool must find the broker within seconds, whether or not its address is one of the bootstrap addresses.
+// Broker 2 is down when the pool starts. Once it is back, the pool must discover it within seconds, even if it is not a
+// bootstrap broker.
 func TestBrokerThatIsDownAtStartupIsDiscoveredSoonAfterItReturns(t *testing.T) {
 	for _, given := range []int{1, 2} {
 		t.Run(fmt.Sprintf("%d bootstrap addresses", given), func(t *testing.T) {

@@ -67,8 +67,8 @@ func TestBrokerWithAnotherClusterIDGetsNoLookups(t *testing.T) {
 	})
 }
 
-// A broker that is cut off from the cluster may list only itself. The pool must check with other brokers before it drops
-// any.
+// A broker that is cut off from the cluster may list only itself. The pool must not drop the other brokers
+// because of that list alone.
 func TestBrokerThatListsOnlyItselfDoesNotMakeThePoolDropTheOthers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})

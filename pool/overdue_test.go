@@ -209,8 +209,8 @@ func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *t
 	})
 }
 
-// A broker can answer DescribeConfigs without asking ZooKeeper, by returning no topic or an error for the topic. So after
-// a ZooKeeper outage, only a response with a topic's configs may convince the pool that ZooKeeper is back.
+// A broker doesn't need ZooKeeper to answer DescribeConfigs with an empty list or an error. So after a ZooKeeper outage,
+// the pool must assume that ZooKeeper is still down until a broker returns a topic's configs.
 func TestResponseWithoutConfigsDoesNotProveThatZooKeeperIsBack(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,

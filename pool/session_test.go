@@ -89,7 +89,8 @@ func TestSASLSessionOfAnIdleConnectionIsRenewedBeforeItExpires(t *testing.T) {
 	})
 }
 
-// The test doesn't call Start, so nothing renews sessions in the background, and Acquire has to deal with them.
+// Acquire has to renew or replace the SASL sessions itself here, because the test doesn't call Start, which would renew
+// them in the background.
 func TestAcquireRenewsAnExpiringSASLSessionAndReplacesAnExpiredOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -129,8 +130,8 @@ func TestExtremeSASLSessionLifetimesDoNotCauseConstantLogins(t *testing.T) {
 	}
 }
 
-// The pool's token is replaced with another user's token, so the broker rejects the re-authentication. Lookups must still
-// succeed, over a new connection. They must fail once the broker also rejects new logins.
+// The broker rejects a re-authentication, because the pool now has another user's token. Lookups must continue over a new
+// connection. Later the broker rejects new logins too, and then lookups must fail.
 func TestConnectionIsReplacedIfReauthenticationIsRejected(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

@@ -36,8 +36,8 @@ func (m *movingNames) startWithPassword(t *testing.T, password func() (string, e
 	return sasl
 }
 
-// The pool checks its bootstrap addresses periodically, and logs in each time. Repeating a rejected login that often could
-// lock the account.
+// The pool logs in at its bootstrap addresses periodically, to check them. After a rejected login it must check less
+// often, because frequent failed logins could lock the account.
 func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedLogin(t *testing.T) {
 	for _, until := range []string{"a new password", "another address accepts it", "two hours"} {
 		t.Run(until, func(t *testing.T) {

@@ -206,9 +206,9 @@ func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t 
 	})
 }
 
-// The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster. Here "a" has
-// moved, but "b" is only flaky: it times out, reaches the other cluster once, and then works again. Those two failures
-// must not count as a move of "b", so the pool must report no problem.
+// The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster. Here the address
+// "a" has moved for good. The address "b" is only flaky: every third connection to it still reaches the pool's own
+// cluster. So the pool must report no problem.
 func TestFlakyBootstrapAddressIsNotMistakenForAChangeOfCluster(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
@@ -217,7 +217,7 @@ func TestFlakyBootstrapAddressIsNotMistakenForAChangeOfCluster(t *testing.T) {
 
 		m.point("a", westAddr)
 
-		// In turn, connections to "b" time out, reach the other cluster (west), and reach the pool's own cluster (east).
+		// Dials to "b" rotate through three outcomes: a timeout, the other cluster (west), and the pool's own cluster (east).
 		m.point("b", dropsAddr, westAddr, eastAddr)
 		m.requireNoProblemFor(t, 3*time.Minute)
 	})
@@ -311,9 +311,8 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Below, address "a" starts to return a stale broker list, which the pool must ignore. First let the pool close its
-		// initial connections to the bootstrap addresses. Otherwise their pings would fetch the correct list, and could hide
-		// that the pool had stored the stale one.
+		// Wait until the pool has closed its first connections to the bootstrap addresses. If the pool wrongly accepts the
+		// stale broker list below, a ping on one of those connections could correct the list and hide the bug.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
