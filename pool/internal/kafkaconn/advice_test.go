@@ -79,7 +79,7 @@ func TestReauthenticationErrorSuggestsCheckingWhetherCoordsvcWasPaused(t *testin
 	require.ErrorContains(t, c.Authenticate(t.Context()), "check whether the coordsvc process is being paused")
 }
 
-// A broker that has reached a connection limit looks like a listener with another security protocol. The error must name
+// When a broker is at a connection limit, the symptoms resemble those of a wrong security protocol. The error must name
 // the limit, and must not tell the user to change the protocol.
 func TestConnectionLimitIsNotMistakenForAWrongSecurityProtocol(t *testing.T) {
 	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {
