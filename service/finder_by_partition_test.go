@@ -173,8 +173,8 @@ func TestLookupSendsEveryKeyToKafkaIfBrokersHashKeysInAnUnexpectedWay(t *testing
 	}
 }
 
-// A large call first sends a sample of its keys. If brokers never respond for one of the sampled keys, only that key
-// fails.
+// For a large call, the Finder first looks up a sample of the keys (see [byPartition]). If one key of that sample gets no
+// response, the call's other keys must still succeed.
 func TestOneUnansweredKeyDoesNotFailTheOtherKeysOfALargeLookup(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		keys := manyKeys(1000)

@@ -20,8 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// If a broker is slow, the Finder sends the key again. But the Finder still accepts the response to the original request
-// until the call's deadline. Otherwise a lookup would fail if all brokers are slow.
+// The Finder resends a key if a broker is slow, but it must keep waiting for the first response too, until the call's
+// deadline. Otherwise lookups would fail when all brokers are slow.
 func TestLookupSucceedsIfASlowBrokerRespondsBeforeTheDeadline(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for _, release := range []string{"0.8.2.2", "2.4.1", "4.4.0"} {
@@ -82,9 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The call in the goroutine must get the slow response, which the test has marked with node id 7. That call would
-				// also accept the second response, which follows as soon as the connection is free. Delay the second response by 1
-				// ms, so that the slow one is delivered first.
+				// Delay the next response by 1 ms. The call in the goroutine takes whichever response is delivered first, and the
+				// test needs that to be the slow one, with node id 7.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

@@ -27,8 +27,8 @@ var badKeyReactions = []struct {
 	{"silent", kafkatest.Silent, service.ReasonDeadlineExceeded, 4 * time.Second},
 }
 
-// If a request contains the key "poison", the broker closes the connection or stays silent. Concurrent lookups of other
-// keys must still succeed, within the time limit given in badKeyReactions.
+// The test's brokers never answer a request that contains the key "poison". Concurrent lookups of other keys must still
+// succeed, within the time limits in [badKeyReactions].
 func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
@@ -63,9 +63,9 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// Skip this case, because it would outlast the call's 5 s. The Finder splits a failing request into smaller batches,
-			// and retries them one at a time. With this many bad keys, each of those batches would contain one, and would have
-			// to time out.
+			// Skip this case, because it would take longer than the call's timeout of 5 s. The Finder splits a
+			// failing request into smaller batches, and retries them one at a time. With 8 bad keys, every batch
+			// would contain a bad key and time out.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -191,8 +191,9 @@ func TestLookupFailsFastIfBrokersStopSpeakingTheKafkaProtocol(t *testing.T) {
 	})
 }
 
-// Two closed connections make the Finder suspect a bad key, so it retries with a short timeout. Here the keys are fine,
-// but the brokers are too slow for that timeout. The Finder must still find all keys.
+// After brokers close two connections, the Finder suspects that a key is to blame, and retries with a short timeout. Here
+// the keys are fine, and the brokers need longer than that timeout to respond. The Finder must still find all
+// coordinators.
 func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
@@ -204,8 +205,8 @@ func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// When quick is 1, one prompt response follows the two closed connections. The Finder then assumes that the
-							// brokers are fast, and keeps a timeout that is too short for the slow responses that come next.
+							// If quick is 1, the third request gets a fast response. That misleads the Finder into keeping its short
+							// timeout, although all later responses are slow.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:
@@ -239,9 +240,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	}
 }
 
-// After two failed requests, the Finder normally retries with a timeout of only 0.25 s. Here the first broker takes 1.5 s
-// to send an invalid response, which warns the Finder that brokers are slow. The second stays silent. The third needs 1.5
-// s for a valid response, and the Finder must wait for it without sending a fourth request.
+// After two failed requests, the Finder normally retries with a timeout of only 0.25 s. It must allow more time if it has
+// seen that brokers are slow. Here the first request gets an invalid response after 1.5 s, and the second gets none. The
+// third also takes 1.5 s, and the Finder must wait for it instead of sending a fourth.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

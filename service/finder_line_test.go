@@ -72,8 +72,8 @@ func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 	require.Equal(t, []string{"long-0"}, n.takeKeys(most, "b:1"))
 }
 
-// If the requests that contain a key are lost repeatedly, the Finder suspects that key and sends it in smaller batches.
-// The field atMost holds the largest batch size that is allowed for the key.
+// The Finder suspects a key if the requests that contain it keep getting lost. It then limits the size of that key's batch
+// to [suspicion.atMost] keys. This test sets such limits by hand, and checks that the batches respect them.
 func TestKeysSuspectedOfBreakingRequestsAreSentInSmallerBatches(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
@@ -93,8 +93,8 @@ func TestLookupBatchTakesNoMoreKeysOnceItExceeds256KiB(t *testing.T) {
 	require.Len(t, n.take(500, ""), 9, "a batch ends with the key that takes it past 256 KiB")
 }
 
-// finderWithoutBatches returns a Finder, and the part of it that queues group keys. New group keys stay in the queue,
-// because the Finder starts no batch to send them to Kafka.
+// finderWithoutBatches returns a Finder and its queue of group keys. This Finder starts no batch for the queue, so new
+// keys stay there instead of going to Kafka.
 func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"kafka-1.example:9092"}}) // dials nothing
 	require.NoError(t, err)

@@ -211,9 +211,9 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// accepts reports whether got is an acceptable outcome for a key. In a simulation, got must equal want. With real sockets,
-// a busy machine can make a call time out between two attempts. So these tests also tolerate a retriable error, or any
-// error after more than half of the timeout.
+// accepts reports whether got is an acceptable outcome for a key. In a simulation, only want is acceptable. With real
+// sockets, a retriable error is acceptable too, and so is any error after more than half of the timeout. That is because a
+// busy machine can make a call time out between two attempts.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
@@ -383,8 +383,8 @@ func countOpenFiles(t testing.TB) int {
 	return len(list)
 }
 
-// isSampled reports whether the hostile broker at this index of kafkatest.OddBrokers is in the sample that some tests use.
-// Huge responses are slow to decode, so the sample has only every fifth index, except under "make test-full-size".
+// isSampled reports whether to test the hostile broker at this index of kafkatest.OddBrokers. Huge responses are slow to
+// decode, so it picks every fifth index. Under "make test-full-size", it picks them all.
 func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
 
 // maxHeapGrowth is how many bytes of heap the responses of a hostile broker may use.

@@ -92,8 +92,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 	})
 }
 
-// If calls are waiting for more than lingerAbove keys, the Finder may delay a batch briefly to collect more. Duplicates
-// count toward that number, even if all the keys are the same.
+// A busy Finder may delay a batch briefly to collect more keys. It counts as busy only if calls are waiting for more than
+// lingerAbove keys. Here all the keys are identical, and each copy must count.
 func TestDuplicateKeysCountTowardTheBatchingThreshold(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)

@@ -67,7 +67,7 @@ func newOldKafka(t *testing.T, brokers int, roundTrip time.Duration, changes ...
 	return &oldKafka{t: t, brokers: stubs, finder: finder}
 }
 
-// meanCallTime lets each caller make its calls one after the other, and returns how long a call took on average.
+// meanCallTime returns the average duration of a call. The callers run concurrently, and each makes one call at a time.
 func (k *oldKafka) meanCallTime(callers, callsEach, keysPerCall int) time.Duration {
 	var total atomic.Int64
 	var running sync.WaitGroup
@@ -129,8 +129,8 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is how long a call should take if each connection to the slow broker gets 4 keys, the Finder's minimum
-		// batch size. An even split of 100 keys over the 12 connections would take over 900 ms.
+		// usualTime is the expected duration of a call. It assumes that each connection to the slow broker gets only 4 keys,
+		// the Finder's minimum batch size. If all 12 connections got equal shares, a call would take over 900 ms.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 
@@ -162,7 +162,8 @@ func TestLookupSendsKeysInSmallBatchesOnAFastNetwork(t *testing.T) {
 		go kafka.finder.Find(t.Context(), kafkawire.KeyTypeGroup, kafkatest.WellFormedKeys(0, "key", 100))
 		time.Sleep(slowRoundTrip)
 
-		// Each of the four connections takes a quarter of the keys that are left.
+		// The four connections take their keys in turn, and each takes a quarter of what is left: 25 of 100, 19
+		// of 75, and so on.
 		require.Equal(t, 25+19+14+11, broker.Count(kafkawire.APIKeyFindCoordinator))
 	})
 }

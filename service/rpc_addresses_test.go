@@ -115,9 +115,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// Leave coordsvc only one way to find out which broker is behind an address: OffsetFetch for a group with the allowed
-		// prefix. The other ways fail, because ACLs hide the broker configs, and these brokers ignore the broker id in
-		// ApiVersions.
+		// coordsvc can verify which broker is behind an address with DescribeConfigs, ApiVersions or OffsetFetch. Leave it
+		// only OffsetFetch, and only for groups that have the allowed prefix. ApiVersions needs no change here, because these
+		// brokers ignore its broker id.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {

@@ -19,7 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// An expiredCluster has a service that is still connected to three brokers whose certificate has just expired.
+// An expiredCluster is three brokers whose TLS certificate has just expired, and a CoordinatorService whose connections to
+// them are still open.
 type expiredCluster struct {
 	*link
 

@@ -60,8 +60,8 @@ func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.
 	return c
 }
 
-// withOwnConfigs edits a DescribeConfigs response, so that a min.insync.replicas of 1 appears as a topic override, and any
-// other value as the broker default.
+// withOwnConfigs marks where each min.insync.replicas value in a DescribeConfigs response comes from. It marks the value 1
+// as set on the topic, and other values as inherited from the broker.
 func withOwnConfigs(resp kafkawire.Response) {
 	if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
 		for _, resource := range configs.Resources {
@@ -118,9 +118,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold stalls one kind of response (see [kindOfResponse]), so that a test can change the cluster in the middle of a call.
-// The stall begins with the first such response and lasts 4.5 seconds. Meanwhile, hold runs the given function, and sends
-// the time of that change on the returned channel.
+// hold lets a test change the cluster in the middle of a call. It stalls the responses of one kind (see [kindOfResponse])
+// for 4.5 seconds, starting with the first one, and calls change during the stall. The returned channel receives the time
+// at which change was called.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time

@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// classicGroupOf returns a cluster layout with the stable classic group "g", whose only member is assigned two partitions
-// of "sales". The map "sizes" has the topics to add, with their partition counts. The function "change" can edit the group
-// in each response that describes it.
+// classicGroupOf returns a cluster layout with a stable classic group "g". The group has one member, which is assigned two
+// partitions of "sales". The argument sizes gives the name and partition count of each topic to add. The argument change
+// is called to edit the group in each response that describes it.
 func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGroup)) democluster.Layout {
 	layout := withGroup("classic/consumer", "Stable", assigned(memberAssignment{}))
 	for name, size := range sizes {

@@ -40,9 +40,9 @@ func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	return found
 }
 
-// withGroup returns the layout of a cluster with the group "g". The parameter kind is a group type such as "share", or
-// "classic/" and a protocol type, as in "classic/connect". The assignment's members get the client ids app-0, app-1 and so
-// on, and the hosts 10.0.0.0, 10.0.0.1 and so on.
+// withGroup returns the layout of a cluster with the group "g". Pass the group type as kind, such as "share". For a
+// classic group, append the protocol type, as in "classic/connect". The members in the assignment are numbered from 0, so
+// the first one gets the client id app-0 and the host 10.0.0.0.
 func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layout {
 	groupType, protocol, _ := strings.Cut(kind, "/")
 	return democluster.Layout{
@@ -219,9 +219,8 @@ func TestExplainSkipsOffsetFetchWhenGivenMoreThan500Groups(t *testing.T) {
 	require.EqualValues(t, 500, reads.Load())
 }
 
-// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. The given
-// function edits each description of the transaction. It also receives the number of descriptions so far, including this
-// one.
+// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. alter
+// edits the transaction in each successful DescribeTransactions response, and count numbers these responses from 1.
 func withTransaction(alter func(tx *kafkawire.DescribedTransaction, count int64)) democluster.Layout {
 	var count atomic.Int64
 	return democluster.Layout{

@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A groupBroker is a service whose cluster has one stub broker. A test controls that broker's ListGroups response.
+// A groupBroker is a test setup: a CoordinatorService, and one stub broker whose ListGroups response the test controls.
 type groupBroker struct {
 	*CoordinatorService
 

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// groupOnBroker2 is a group whose coordinator is broker 2 in the demo clusters (democluster.Scene).
+// groupOnBroker2 is a group whose coordinator is broker 2 in the "staging" cluster of [democluster.Scene].
 const groupOnBroker2 = "billing-daily"
 
 func lookUpKey(t *testing.T, s *CoordinatorService) *coordsvcv1.GetCoordinatorResponse {
@@ -64,8 +64,8 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 	}
 }
 
-// The brokers' advertised addresses are often reachable for coordsvc's callers, but not for coordsvc itself. So a broker
-// that coordsvc has never reached is not necessarily down.
+// If coordsvc has never reached a coordinator, that broker may still be up. Often coordsvc's callers can reach the
+// advertised addresses, although coordsvc can't.
 func TestLookupDoesNotWarnAboutACoordinatorThatWasNeverReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -158,8 +158,8 @@ func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 	}
 }
 
-// The warning about stale results is meant for a broker that was already fenced when its result arrived. Here the broker
-// is fenced later, just before coordsvc builds the response, so the response must have no warning.
+// A lookup warns that its result may be stale if the result came from a fenced broker. In this test, the broker is fenced
+// only after it has answered, so there must be no warning.
 func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
@@ -174,7 +174,8 @@ func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	})
 }
 
-// The test repeats a lookup, as the watch command does. The only bootstrap address is that of broker 2, which is fenced.
+// The only bootstrap broker is broker 2, which is fenced and returns stale responses. When a lookup is repeated, as in the
+// watch command, every repetition must return the new coordinator, broker 3.
 func TestRepeatedLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
@@ -204,9 +205,9 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. In a small cluster, the pool's
-// pings fetch Metadata, which shows that the broker is gone. In a large cluster, the pings normally send ApiVersions to
-// save traffic, so the periodic Metadata refresh has to reveal the fencing.
+// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. A large cluster is the hard case,
+// because there the pool normally pings with ApiVersions instead of Metadata, to save traffic. Such pings don't reveal the
+// fencing, so the periodic Metadata refresh has to.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

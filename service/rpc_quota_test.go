@@ -18,9 +18,9 @@ import (
 
 const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
-// withQuota runs a test on three brokers. api must be FindCoordinator or Metadata. The test controls the brokers with two
-// booleans. While throttle is true, each response of that API has a throttle time of 20 seconds. While silent is true,
-// FindCoordinator requests get no response; silent has no effect if api is Metadata.
+// withQuota runs a test on three brokers that can throttle one API, either FindCoordinator or Metadata. While the test
+// sets throttle, each response of that API has a throttle time of 20 seconds. For FindCoordinator, the test can also set
+// silent, to make the brokers stop responding to that API.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish

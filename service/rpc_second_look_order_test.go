@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster in which broker 4 is irrelevant to stopping broker 1, because the two share no
-// partition. coordsvc reads the cluster twice, the second time to confirm a SAFE verdict. The given function sets the
-// brokers' response delays for the second read.
+// newClusterWithBystander returns a cluster with a bystander: broker 4, which shares no partition with broker 1, the
+// broker to stop. The function delay sets how slowly the brokers respond when coordsvc checks the cluster a second time,
+// to confirm a SAFE verdict.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
@@ -37,8 +37,8 @@ func broker4Hangs(node int32, _ string) time.Duration {
 	return 0
 }
 
-// broker4HangsOnISRRead returns response delays that make broker 4 hang only when it is asked for the ISRs. The other
-// brokers are slightly slow, so that broker 4 returns its broker list first and coordsvc chooses it for that request.
+// broker4HangsOnISRRead makes broker 4 hang only when it is asked for the ISRs. It also delays the other brokers slightly,
+// because coordsvc reads the ISRs from the broker that returns its broker list first.
 func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	switch {
 	case node != 4:

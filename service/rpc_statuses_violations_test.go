@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// The status must stay short, because gRPC sends it in the trailers, and clients limit their size.
+// The error must stay short, because gRPC sends it in the trailers, and clients limit the size of trailers.
 func TestErrorForManyInvalidKeysDoesNotRepeatTheHintForEachKey(t *testing.T) {
 	s := NewCoordinatorService(nil, nil, Limits{MaxKeys: 100}) // invalid keys need no Finder or pool
 	_, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{

@@ -39,7 +39,7 @@ func TestRPCReturnsCanceledIfTheClientCancelsWhileTopicsAreBeingChecked(t *testi
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 
-			// Only the computation of the verdict calls the filter, so this cancels the call during that computation.
+			// Cancel the call while coordsvc is computing its verdict, which is the only step that uses the topic filter.
 			err := call(WithTopicFilter(ctx, func(string) bool {
 				cancel()
 				return true

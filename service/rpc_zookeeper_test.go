@@ -141,9 +141,8 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
 
-			// Hide __transaction_state only on the broker that never answered the lookup. The other brokers show the topic, but
-			// coordsvc must not conclude from this that the wait for ZooKeeper is over. Brokers learn of a new topic at
-			// different times.
+			// Brokers learn of a new topic at different times. Here, only the broker that never answered the lookup lacks
+			// __transaction_state. coordsvc must keep suspecting ZooKeeper, although the other brokers list the topic.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
