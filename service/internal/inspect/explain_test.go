@@ -134,8 +134,8 @@ func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T)
 	}
 }
 
-// Kafka rejects DescribeTransactions for the empty transactional id. That error doesn't mean that the coordinator has a
-// problem, either for this id or for other ids in the same partition.
+// Kafka rejects DescribeTransactions for the empty transactional id even if the coordinator is healthy. Explain must still
+// report Serving for the empty id, and for another id in the same partition.
 func TestExplainReportsNoProblemForAnEmptyTransactionalID(t *testing.T) {
 	s := newFakeCluster(t)
 	s.topics[1].Name = "__transaction_state"
@@ -244,8 +244,9 @@ func TestExplainSuggestsBrokerDiscoveryForAnUnknownCoordinatorAddress(t *testing
 	require.Contains(t, all[0].Coordinator.Advice, "turn on kafka.discover-brokers")
 }
 
-// Before Kafka 4.0, an unanswered OffsetFetch may be blocking a broker thread, and each retry could block another thread.
-// A proxy may also simply have lost the response, but coordsvc can't tell the two cases apart.
+// coordsvc must not repeat an unanswered OffsetFetch. Before Kafka 4.0, that request may be blocking a
+// broker thread, and each retry could block another. A retry would be harmless if a proxy had lost the
+// response, but coordsvc can't know that.
 func TestExplainDoesNotRepeatAnUnansweredOffsetFetch(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// storedTopicsNotIn finds the topics that are on a broker's disk but missing from Metadata. The first call finds none, and
-// that result is cached. Then "salaries" disappears from Metadata, and a call with the newer Metadata must report that
-// topic despite the cache.
+// storedTopicsNotIn returns the topics that are on a broker's disk but missing from Metadata. The first call
+// finds none, and caches that result. When "salaries" disappears from Metadata, the next call must report
+// that topic despite the cache.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

@@ -66,8 +66,8 @@ func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 	}
 }
 
-// Broker 1 still uses an old partition count, so it lists no groups and returns NOT_COORDINATOR, much like a broker that
-// is loading. Only broker 2 is really loading its groups.
+// Only broker 2 is loading its groups, and only broker 2 must be reported as loading. Broker 1 looks similar, because it
+// lists no groups and returns NOT_COORDINATOR, but the cause is that it still uses an old partition count.
 func TestBrokerWithAStalePartitionCountIsNotReportedAsALoadingCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

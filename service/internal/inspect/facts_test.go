@@ -39,7 +39,8 @@ func (s *fakeCluster) requests(key kafkawire.APIKey) (n int) {
 	return n
 }
 
-// findNothing is a [LookUp] that fails for every key, so that the check for a changed partition count sends no requests.
+// findNothing is a [LookUp] that sends no requests and fails for every key. It keeps [Inspector.Complete] from sending
+// lookups when it checks for a changed partition count.
 func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
 	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
 }
@@ -257,12 +258,12 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// If reading the default min.insync.replicas times out, coordsvc must report the default as not checked. The test provokes
-// the timeout by denying access to the configs of 30 slow brokers. That forces coordsvc to fall back to a topic's configs,
-// which it reads from one broker at a time in a ZooKeeper cluster.
+// The 30 brokers are slow, and deny access to their own configs. So coordsvc has to get each broker's default
+// min.insync.replicas from a topic's configs. In a ZooKeeper cluster, it asks one broker at a time, and runs out of time.
+// It must then report the default as not checked.
 func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
-		// With access to the broker configs, coordsvc asks all brokers in parallel, which is fast enough.
+		// If coordsvc may read the broker configs, it asks all brokers in parallel, so it doesn't time out.
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {

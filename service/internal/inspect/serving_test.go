@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Broker 2 should lead a partition, but answers NOT_COORDINATOR for it and names broker 3 instead. If broker 2's own
-// Metadata shows a new leader, the partition must be reported as not checked. If broker 2 is still the leader, coordsvc
-// must assume a wrong partition count, and report the partition as healthy.
+// coordsvc expects broker 2 to coordinate a group, but broker 2 answers NOT_COORDINATOR and points to broker 3. If broker
+// 2's Metadata shows that the group's partition has a new leader, coordsvc must report the partition as not checked.
+// Otherwise broker 2 has presumably used an old partition count, so coordsvc must report the partition as healthy.
 func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {

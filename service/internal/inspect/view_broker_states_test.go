@@ -43,9 +43,9 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// While the controller quorum is down, brokers can disagree about the broker list, so the pool may briefly drop a broker.
-// A request during that time fails without checking the broker, so coordsvc connects to it again later. The broker must
-// count as down if it refuses that connection, and otherwise stay not checked.
+// A broker goes unchecked if the pool drops it for a moment, which can happen while the controller quorum is down and
+// Metadata responses disagree. VisitMissing must connect to that broker even if it is back in the pool. If the broker
+// refuses the connection, it must count as down. Otherwise its state stays BrokerNotChecked.
 func TestBrokerIsCheckedAgainAfterItRejoinsThePool(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {

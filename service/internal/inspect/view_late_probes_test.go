@@ -13,16 +13,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Two requests to a coordinator time out, which could be the fault of the coordinator or of the network. If the broker
-// answers a Metadata request between the two timeouts, the network works, so askTwice must blame the coordinator. Without
-// that response, askTwice must not blame it.
+// Two requests to a broker time out. askTwice must blame the broker (errUnanswered) only if a Metadata response arrived
+// between the two timeouts, which shows that the network works.
 func TestNetworkTimeoutsAreNotBlamedOnTheBroker(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				s := newFakeCluster(t)
 
-				// Allow only one connection per broker, so that the pool can't test the network with a ping during a request.
+				// Allow only one connection per broker. The pool could use a second one to ping the broker during a request, and a
+				// response to that ping would show that the network works.
 				cluster, err := pool.NewCluster(pool.Config{
 					Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true, Dial: s.network.DialContext, MaxConnectionsPerBroker: 1,
 				})
