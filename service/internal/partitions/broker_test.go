@@ -15,8 +15,8 @@ type condition struct {
 	replies []Reply
 	listed  bool
 	quorum  Hearing
-	// replicates is true if the broker is in the ISR of a partition that has a leader. answersOthers is true if the broker
-	// has responded to another request during the same call.
+	// replicates is true if broker 2 is in the ISR of a partition that has a leader. answersOthers is true if broker 2 has
+	// responded to at least one other request during the same API call.
 	replicates, answersOthers bool
 
 	state BrokerState
@@ -67,7 +67,8 @@ var conditions = []condition{
 	{name: "behind a proxy that swallows all requests", replies: []Reply{ReplyStalled}, listed: true, quorum: QuorumHears, state: BrokerSilent, says: "proxy", harmfulAdvice: unconditionalRestart},
 }
 
-// diagnose returns the state that coordsvc derives for the broker in this condition, and all advice that it gives.
+// diagnose returns coordsvc's diagnosis of a broker that is in condition c, and the combined advice for the
+// broker and for the outage.
 func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice string) {
 	o := Observation{Node: 2, Reply: reply, Listed: c.listed, Quorum: quorum, Replicates: c.replicates, AnswersOthers: c.answersOthers, HasWorked: true}
 	if reply == ReplyOutOfTime {
@@ -89,8 +90,8 @@ func TestEachBrokerFailureGetsTheRightDiagnosis(t *testing.T) {
 	}
 }
 
-// Without the state of the controller quorum, coordsvc can't tell some broker conditions apart, such as a crash and a
-// firewall. Even then, it must not advise a restart that would be harmful in the broker's real condition.
+// coordsvc must not advise a harmful restart, even when it gets no information from the controller quorum. Without that
+// information, a broker behind a firewall can look like one that has crashed.
 func TestUnknownQuorumStateDoesNotLeadToHarmfulRestartAdvice(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
