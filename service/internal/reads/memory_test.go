@@ -55,9 +55,8 @@ func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testi
 	}
 }
 
-// During a call, coordsvc may send the same request to two brokers and cancel the slower one. So a Kafka
-// request that is canceled while waiting for memory must not fail the whole call. A request that times out
-// while waiting must fail the call.
+// If a Kafka request times out while it waits for memory, the whole API call must fail. If the request is canceled
+// instead, the call must continue, because coordsvc sometimes asks two brokers and cancels the slower request.
 func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
 	const timeout = time.Second
 

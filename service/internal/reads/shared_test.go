@@ -118,8 +118,8 @@ func TestLargeListCallsDoNotBlockOtherCalls(t *testing.T) {
 	})
 }
 
-// Three overlapping calls to Get each start a new read, and each must get the result of its own callback. An earlier
-// call's callback could hold stale information, such as an old list of brokers.
+// Each of three overlapping calls to Get needs a new result, and must get it from the fetch function that it passed in. An
+// earlier caller's function could hold stale information, such as an old list of brokers.
 func TestCacheRefreshDoesNotReuseAnEarlierCallersFetchFunction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
