@@ -22,8 +22,8 @@ func numbered(format string, count int) (list []string) {
 	return list
 }
 
-// This benchmark measures the worst case for --ignore-topic, in which no pattern matches any topic. Except in the case
-// "usual", the topic names are long, and a pattern fails only after many characters have been compared.
+// This benchmark measures --ignore-topic when no pattern matches, so every pattern is tried on every topic. The case
+// "usual" has short topic names. The other cases have long names that almost match the patterns.
 func BenchmarkIgnoreTopics(b *testing.B) {
 	a := func(n int) string { return strings.Repeat("a", n) }
 	for _, shape := range []struct{ name, topic, pattern string }{

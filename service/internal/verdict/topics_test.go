@@ -121,9 +121,9 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 	})
 }
 
-// The pattern "*" in --ignore-topic must not match an internal topic by accident, so only patterns that start with two
-// underscores match such topics. That rule must also cover tiered storage's __remote_log_metadata, although Kafka doesn't
-// mark it as internal.
+// A pattern in --ignore-topic must start with two underscores to match an internal topic, so that "*" can't
+// skip such a topic by accident. Tiered storage's __remote_log_metadata must count as internal here,
+// although Kafka doesn't mark it so.
 func TestOkToStopStillChecksTheRemoteLogMetadataTopicIfToldToIgnoreAllTopics(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"

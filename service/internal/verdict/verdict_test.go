@@ -49,8 +49,8 @@ func newJudge(changes ...change) *Judge {
 	return judgeOf(&c.Facts, c.options)
 }
 
-// judgeOf returns a Judge for the facts. Before that, it marks as down each broker that has a replica but is missing from
-// facts.Brokers.
+// judgeOf returns a Judge for the facts. It also updates the facts: a broker that has a replica but is missing from
+// facts.Brokers is marked as down.
 func judgeOf(facts *inspect.Facts, options Options) *Judge {
 	facts.Evidence = cmp.Or(facts.Evidence, new(partitions.Evidence))
 	note := func(p partitions.Partition) {
@@ -115,7 +115,7 @@ func hideGroups(c *cluster) {
 	c.survey.Counts[kafkawire.KeyTypeGroup].Gaps = []inspect.Gap{{Kind: inspect.GapKeys}}
 }
 
-// A reportCase is a test case: an actual report, followed by the values that the report must have.
+// A reportCase pairs a Report with the values that the test expects in it.
 type reportCase struct {
 	got             *Report
 	verdict         Verdict
