@@ -16,7 +16,7 @@ import (
 // reports.
 
 // placeTopic creates a topic with one partition, whose replicas are on the given brokers. The settings are topic configs,
-// given as alternating names and values. The replication rate limit that o.throttle sets applies to this topic.
+// given as alternating names and values. Call [operator.throttle] to slow down the topic's replication.
 func (o operator) placeTopic(name string, replicas []int32, settings ...string) {
 	o.t.Helper()
 	topic := kmsg.NewCreateTopicsRequestTopic()

@@ -26,9 +26,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The test checks that a lookup over REST takes at most twice as much of the server's CPU time as a lookup over
-// gRPC. That time includes the kernel's share and the work of querying Kafka. The test needs an idle machine and half a
-// minute. Run it with make bench-rest.
+// The test compares the server's CPU time for lookups over REST and over gRPC, including time in the kernel and the work
+// of querying Kafka. It needs an idle machine, and takes half a minute. Run it with make bench-rest.
 func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 	onlyIfMeasuring(t)
 	fake := kafkatest.Fake(t, 3)
@@ -95,8 +94,8 @@ func TestCostReportPrintsTheCPUTimePerRejectedCall(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		// This call never gets a response from the broker, so it fills the server's only slot for calls in flight. Retry if it
-		// is refused, because the ListBrokers call below may briefly hold the slot.
+		// Occupy the server's only slot for calls in flight, with a lookup that the broker never answers. Retry if the server
+		// refuses the lookup, because the ListBrokers call below may be holding the slot.
 		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})

@@ -18,8 +18,8 @@ var (
 	fenced    = regexp.MustCompile("(?s)```.*?```")
 	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches a path or a glob pattern with the extension of a Go file. It also matches all of the host name
-	// pkg.go.dev, so that the test can recognize that match by its ending and skip it.
+	// goFileName matches the path of a Go file, which may be a glob pattern. The optional ".dev" at the end lets the test
+	// tell the host name pkg.go.dev from a file name.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 

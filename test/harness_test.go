@@ -201,7 +201,7 @@ func (p *process) client(t testing.TB) coordsvcv1.CoordinatorServiceClient {
 	return coordsvcv1.NewCoordinatorServiceClient(conn)
 }
 
-// A question describes a lookup of keys of one type. A zero timeout means the default, and cluster may be empty.
+// A question describes a lookup of keys of one type. The cluster and timeout fields are optional.
 type question struct {
 	cluster string
 	keyType coordsvcv1.KeyType

@@ -170,9 +170,9 @@ func listenerIsMissing(t *testing.T, everywhere, first operator) {
 	require.Equal(t, want, got)
 }
 
-// tooFewInSync checks that ok-to-stop predicts, and explain then reports, that offset commits fail when
-// __consumer_offsets has fewer in-sync replicas than min.insync.replicas. The coordinator still serves other requests in
-// that state.
+// tooFewInSync stops broker 2, which leaves __consumer_offsets with fewer in-sync replicas than min.insync.replicas.
+// Offset commits then fail, although the coordinator still serves other requests. The ok-to-stop command must predict that
+// failure before the stop, and explain must report it afterward.
 func tooFewInSync(t *testing.T, o operator) {
 	o.configure(kmsg.ConfigResourceTypeTopic, "__consumer_offsets", "min.insync.replicas", "2")
 	o.flags = append(o.flags, "--ignore-topic", "salaries")

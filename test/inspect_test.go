@@ -127,9 +127,9 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", o.explainAll(group)[0].GetError().GetReason())
 }
 
-// brokerLoadsManyGroups restarts broker 2 while it coordinates 100,000 groups. For a moment, the broker returns an empty
-// list of groups without an error, and then it needs seconds to load them. Until ok-to-stop can count all groups, it must
-// say that its count of groups is incomplete.
+// brokerLoadsManyGroups checks that ok-to-stop warns whenever its count of groups is incomplete. It restarts broker 2,
+// which coordinates 100,000 groups and needs seconds to load them. Just after the restart, the broker even answers
+// ListGroups with an empty list and no error.
 func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 	const groups = 100_000
 	require.NoError(t, cluster.Broker(2).Restart(t.Context()))

@@ -25,7 +25,7 @@ const (
 	shortTicket = 5 * time.Second
 )
 
-// A kerberized combines a cluster whose broker accepts GSSAPI logins with the KDC that one test uses.
+// A kerberized holds what a Kerberos test needs: a cluster whose broker accepts GSSAPI logins, and the test's own KDC.
 type kerberized struct {
 	*securedCluster
 	kdc *kafkatest.KDC

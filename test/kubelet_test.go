@@ -28,8 +28,8 @@ const (
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
 	timerOnPage    = 600 * time.Second
-	// probePatience is how long a test waits for an event. It must be shorter than timerOnPage. Otherwise a test could
-	// succeed only because the script has given up waiting for a healthy cluster.
+	// probePatience is how long a test waits for an event. Keep it shorter than timerOnPage, so that the script's own
+	// timeout can't make a test pass.
 	probePatience = 3 * time.Minute
 )
 
@@ -100,8 +100,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 	return p
 }
 
-// withTimer changes how long the script waits for a healthy cluster before it gives up. It shortens the kubelet's timeout
-// by the same amount.
+// withTimer returns a copy of the probe whose script waits only for the given time for a healthy cluster. The kubelet's
+// timeout shrinks by as much as the script's wait does.
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }
@@ -115,7 +115,7 @@ type probeRun struct {
 	t      *testing.T
 	output transcript
 	ended  chan struct{}
-	// The fields passed and failures are valid once ended is closed.
+	// Read the next two fields only after the channel "ended" is closed.
 	passed   bool
 	failures int
 }

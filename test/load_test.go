@@ -58,8 +58,8 @@ func (l *load) stop() {
 	l.callers.Wait()
 }
 
-// inSync returns an error unless exactly the given number of brokers is running, and each partition of __consumer_offsets
-// has that many in-sync replicas. An operator waits for this state before stopping the next broker.
+// inSync returns nil if the broker at addr lists exactly the given number of brokers, and that many in-sync replicas for
+// each partition of __consumer_offsets. An operator waits for this state before stopping the next broker.
 func inSync(addr string, replicas int) error {
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {

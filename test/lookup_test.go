@@ -155,9 +155,9 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// Skip this subtest before Kafka 0.11, because coordsvc then can't tell whether an internal topic is missing or hidden
-		// by ACLs. Transactions also arrived in 0.11, so an empty r.transaction (no lookup error expected) serves as the
-		// version check.
+		// Run this subtest only on Kafka 0.11 and later. On older versions, coordsvc can't tell whether an internal topic is
+		// missing or hidden by ACLs. Transactions also arrived in 0.11, so an empty r.transaction (no lookup error expected)
+		// serves as the version check.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
@@ -204,8 +204,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// The lookups may have just created an internal topic. Wait until it is ready, because the method e.want asks one
-		// broker directly for the expected results, and that broker may not know the topic yet.
+		// The lookups may have just created an internal topic, so wait until it is ready. Otherwise the broker that supplies
+		// the expected results below might not know the topic yet.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

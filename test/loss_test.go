@@ -116,7 +116,7 @@ func (o *oracle) setLive(brokers ...*kafkatest.Broker) {
 	}
 }
 
-// coordinates returns how many of the keys the broker currently coordinates.
+// coordinates returns how many of the keys in o.keys currently have the given broker as their coordinator.
 func (o *oracle) coordinates(node int32) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -142,8 +142,8 @@ func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool 
 	return false
 }
 
-// An unconfirmedResult is a lookup result that didn't match the oracle's history of coordinators when it arrived. The test
-// checks the result again at the end, when the history is complete.
+// An unconfirmedResult is a lookup result that names a coordinator that the [oracle] had not recorded for the time of the
+// call. The test checks such results again at the end, when the oracle's records are complete.
 type unconfirmedResult struct {
 	key             string
 	node            int32

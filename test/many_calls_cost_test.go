@@ -71,8 +71,7 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 }
 
 // droppable is how many bytes of peak RSS the tests tolerate above a container's memory limit, to allow for a late garbage
-// collection. Such an excess wouldn't get a container killed, because the kernel first evicts the program's code from
-// memory. The code counts toward the RSS, and is about three times this size.
+// collection. Before the kernel kills a container, it evicts the program's code, which frees about three times this much.
 const droppable = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.
@@ -173,8 +172,8 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 	}
 }
 
-// This test checks that the memory that docs/scaling.md recommends for 500,000 groups is enough, and that coordsvc stays
-// within smaller limits too.
+// docs/scaling.md recommends 640 MiB for 500,000 groups, so that must be enough to list them. With less memory, coordsvc
+// may refuse to list them, but it must still stay within its limit.
 func TestCostOfListingHalfAMillionGroupsStaysWithinTheMemoryLimit(t *testing.T) {
 	onlyIfMeasuring(t)
 	const groups = 500_000

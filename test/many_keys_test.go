@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// manyKeysWhileBrokerStops checks calls with thousands of keys. For such a call, the Finder sends only a few keys of each
-// partition to Kafka, and copies their results to the partition's other keys. The results must match those of one request
-// per key. The calls are then repeated while a broker stops, and each result must be the key's old or new coordinator.
+// manyKeysWhileBrokerStops checks that a call with thousands of keys finds the same coordinators as one request per key.
+// The Finder takes a shortcut for such a call: it asks Kafka about a few keys per partition, and reuses the results for
+// the other keys. The test then repeats the calls while a broker stops, and accepts each key's old or new coordinator.
 func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *kafkatest.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()

@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// When a broker hangs, people open the console, and its pages then wait for that broker. These pages must not use up the
-// memory that ok-to-stop, is-whole and explain need.
+// When a broker hangs, people open console pages, and each page holds memory while it waits for that broker. Enough memory
+// must remain for ok-to-stop, is-whole and explain.
 func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	hang := make(chan struct{})
 	groups := democluster.Names(60_000)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedLinks is the file that lists every link into the manual from a released binary, alert or chart.
+// releasedLinks is the file that lists the links to the manual that have shipped in a released binary, alert or chart.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)

@@ -15,8 +15,9 @@ import (
 // stoppedGroups describes a streams group and a share group, both without members. The test includes them because
 // kafka-consumer-groups.sh doesn't list such groups, so the repairs in docs/repairs.md need extra steps for them.
 type stoppedGroups struct {
-	// These are the group ids. The streams group reads "payments", and has "orders" as its repartition topic. The share
-	// group reads "orders", and is created only by [incident.advanceStoppedGroups].
+	// streams and share are the ids of the two groups. The streams group reads the topic "payments", and uses
+	// "orders" as its repartition topic. The share group reads "orders", and doesn't exist until
+	// [incident.advanceStoppedGroups] creates it.
 	streams, share string
 	// After the repair, both groups' offsets in "orders" must be within these bounds.
 	lowest, highest int64
@@ -88,9 +89,9 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves the streams group and the share group past the offset at which "orders" will be truncated.
-// The repair then has to move both groups back. The argument "cut" is an upper bound for that offset, so it must be at
-// least the end offset of staleBroker's log.
+// advanceStoppedGroups moves the offsets of the streams group and the share group beyond the offset "cut", so that the
+// repair has to move them back. Pass at least the end offset of "orders" on staleBroker, because the topic will be
+// truncated there.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return

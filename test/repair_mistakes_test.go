@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// saveTooLittle makes operator mistakes in the repair step that saves the leader epochs. It runs the step with a wrong log
-// directory, and then with too few hosts. After each mistake, both this step and the following leader election must fail.
+// saveTooLittle simulates an operator who runs the repair step that saves the leader epochs, but gives it a wrong log
+// directory or too few hosts. The step must fail, and so must the leader election that follows it.
 func (in *incident) saveTooLittle(hosts string) {
 	firstHost, _, _ := strings.Cut(hosts, "\n")
 	for host := range strings.Lines(hosts) {

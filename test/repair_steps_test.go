@@ -42,9 +42,9 @@ func (in *incident) followSteps(text string) {
 	}
 }
 
-// do performs one step of the manual. It runs the action whose phrase appears in the step's text, so that the test stops
-// and starts clients only where the manual says to. If no phrase matches, it runs the step's shell commands, and fails the
-// test if there are none.
+// do performs one step of docs/repairs.md. If the step's text contains a known phrase, it calls the method for that
+// phrase. That way the test stops and starts clients only where the document says to. Any other step must have shell
+// commands, which are run as written.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){

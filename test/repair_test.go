@@ -34,8 +34,8 @@ const (
 // Afterward, each consumer must have read every record that is in its topic. By default, the test only replaces a broker,
 // on the newest Kafka version. Run all repairs with make test-repairs.
 //
-// The shell function streams_offsets in docs/repairs.md exports the offsets of streams groups. It works around three limits
-// of Kafka's tools:
+// Some repairs export the offsets of streams groups, with the shell function streams_offsets from docs/repairs.md. That
+// function works around three limits of Kafka's tools:
 //   - kafka-streams-groups.sh omits repartition topics, so the function uses kafka-consumer-groups.sh.
 //   - The flag --all-groups omits streams groups, so the function passes each group by name.
 //   - The export of a single group lacks the group's name, so the function also passes a made-up group.
@@ -150,8 +150,8 @@ type incident struct {
 	// stopped describes the test's streams group and share group, which have no members. It is nil if the Kafka version
 	// doesn't support streams groups.
 	stopped *stoppedGroups
-	// forgetsProducers simulates an operator's mistake, which the repair must survive. The test then leaves the producers of
-	// the offline topics running, although docs/repairs.md says to stop them.
+	// forgetsProducers makes the test leave the producers of the offline topics running, although docs/repairs.md says to
+	// stop them. The repair must work even if an operator makes this mistake.
 	forgetsProducers bool
 
 	// saveStep and findStep are steps of docs/repairs.md that the test runs again later. saveStep saves the leader epochs,
@@ -194,8 +194,8 @@ func fileExists(path string) bool {
 	return err == nil
 }
 
-// groupsByPartition returns group ids that hash to the first partition of __consumer_offsets, and ids that don't. The ids
-// contain "Error", spaces, quotes and a comma, to test how the manual's commands parse tables and CSV.
+// groupsByPartition makes up 20 group ids, and splits them by whether they hash to partition 0 of __consumer_offsets. The
+// ids contain "Error", spaces, quotes and a comma, to test how the commands in docs/repairs.md parse tables and CSV.
 func (in *incident) groupsByPartition() (onFirst, elsewhere []string) {
 	var ids []string
 	for n := range 20 {

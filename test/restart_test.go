@@ -169,8 +169,8 @@ func (f *restFollower) post(ctx context.Context, keys []string) (where string, s
 	return "no address", 0, errors.New("no instance is ready")
 }
 
-// followGRPC returns a gRPC client that spreads its calls over the instances whose health status is SERVING. It needs
-// only a service config for that.
+// followGRPC returns a gRPC client that spreads its calls over the instances whose health status is SERVING. It uses
+// gRPC's built-in load balancing and health checks.
 func followGRPC(t *testing.T, instances []*process) coordsvcv1.CoordinatorServiceClient {
 	t.Helper()
 	names := manual.NewBuilderWithScheme("instances")

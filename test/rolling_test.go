@@ -24,8 +24,8 @@ const (
 	afterUpgrade
 )
 
-// An upgrade tracks each broker's stage during a rolling upgrade, and the FindCoordinator versions that the broker has
-// used.
+// An upgrade holds the state of a rolling upgrade: how far along each broker is, and which FindCoordinator versions it has
+// answered with.
 type upgrade struct {
 	stage    map[string]*atomic.Int32 // by address
 	old, new int32                    // FindCoordinator versions
@@ -43,8 +43,8 @@ func (u *upgrade) stages() map[string]int32 {
 	return now
 }
 
-// check records a failure unless a lookup succeeded for all keys, with the right FindCoordinator version. The map "before"
-// holds each broker's upgrade stage, such as beforeUpgrade, at the time when the lookup began.
+// check records a failure if a lookup failed for any key, or used the wrong FindCoordinator version. The map "before"
+// holds the upgrade stage that each broker was in when the lookup began.
 func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordinatorsResponse, err error, before map[string]int32) {
 	if err != nil {
 		u.failures.add("%s: the call failed: %v", way, err)
@@ -63,9 +63,9 @@ func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordina
 	}
 }
 
-// checkVersion checks that a lookup used the old FindCoordinator version on a broker that awaits its
-// upgrade, and the new version on an upgraded broker. The last two arguments are the broker's upgrade stages
-// at the start and at the end of the lookup.
+// checkVersion checks the FindCoordinator version of a lookup: a broker must use the old version until its upgrade begins,
+// and the new version once it is upgraded. The arguments before and after are the broker's stage, such as [inUpgrade],
+// when the lookup began and when it ended.
 func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, before, after int32) {
 	addr, v := r.GetAnsweredBy(), r.GetApiVersion()
 	u.mu.Lock()

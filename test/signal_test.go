@@ -83,8 +83,9 @@ func TestServeStopsOnSIGHUPExceptUnderNohup(t *testing.T) {
 	}
 }
 
-// By default, a Go program dies of SIGPIPE if it writes to standard output or standard error after the reader has exited.
-// The service must outlive its log collector. It logs its shutdown, so a clean exit shows that it survived such a write.
+// The service must keep running if its log collector exits. By default, a Go program dies of SIGPIPE when it writes to a
+// standard output or standard error that has no reader left. This test closes the log pipe, and then stops the service,
+// which logs its shutdown. A clean exit shows that the service survived that write.
 func TestServeShutsDownCleanlyEvenIfItsLogPipeIsClosed(t *testing.T) {
 	t.Parallel()
 	cmd := command("serve", "--kafka-brokers", "127.0.0.1:1", "--shutdown-drain-delay", "0s",
@@ -105,7 +106,8 @@ func TestServeShutsDownCleanlyEvenIfItsLogPipeIsClosed(t *testing.T) {
 	require.NoError(t, cmd.Wait())
 }
 
-// Unlike the service, a command that prints results must end as other Unix tools do, for example in a pipe to head.
+// A command that prints results must die of SIGPIPE when its reader has exited, as other Unix tools do when piped to "head
+// -1". This doesn't apply to coordsvc serve.
 func TestCommandDiesOfSIGPIPEIfTheReaderOfItsResultsHasExited(t *testing.T) {
 	reader, writer, err := os.Pipe()
 	require.NoError(t, err)

@@ -18,8 +18,8 @@ var probeVersions = flag.String("probe-versions", "", "restart brokers of these 
 
 const (
 	probeTopic = "orders"
-	// backlogKilobytes is how much data a broker misses while it restarts. With the throttle slowReplication, the broker
-	// needs about 16 minutes to catch up, which is longer than the test waits for a probe (probePatience).
+	// backlogKilobytes is how much data a broker misses while it restarts. At the rate of slowReplication, catching up takes
+	// about 16 minutes, so the broker is still behind when a wait of probePatience ends.
 	backlogKilobytes = 1000
 	// The replication throttles are in bytes per second.
 	slowReplication = 1 << 10
@@ -102,8 +102,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
 
-	// The test is about to kill a broker, and Kafka might notice that during the probe's initial delay. A real cluster with
-	// a long session timeout may not, so the probe must work without the delay.
+	// Probe without the initial delay. Otherwise Kafka might notice the crash before the first probe, which a real cluster
+	// with a long session timeout might not do.
 	probe.initialDelay = 0
 
 	killed.Kill()
@@ -120,9 +120,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// When coordsvc first calls the cluster healthy, the killed broker's partition must already have a new
-	// leader. Checking after the probe passes would prove nothing, because Kafka can elect a leader while the
-	// script waits for the broker's port.
+	// The killed broker's partition must have a new leader by the time coordsvc first reports a healthy cluster. Check that
+	// right away, because Kafka could still elect a leader later, while the probe waits for the broker's port.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

@@ -127,9 +127,8 @@ func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	patient := probe.start(t)
 	patient.requireWaitsFor(&patient.output, refused, 20) // 20 refused connections take 1 s, far beyond the 100 ms timer
 
-	// A broker's port can stay closed for a long time while the broker loads its logs. The script must keep
-	// waiting until the kubelet kills it after timeoutSeconds and runs it again. Shorten that timeout, and
-	// check that the script runs into it.
+	// The script must keep waiting until the kubelet kills it after timeoutSeconds, because a broker's port can stay closed
+	// for a long time while the broker loads its logs. Check this with a short timeout.
 	probe.timeout = 5 * timer
 	require.ErrorIs(t, probe.attempt(t.Context(), new(transcript)), context.DeadlineExceeded)
 

@@ -29,8 +29,8 @@ func readmeCommands(t *testing.T) string {
 	return script
 }
 
-// onlyAURLAndAToken runs the README's commands like a user who has no Kafka credentials. The commands go through a
-// coordsvc service with TLS, tokens and a policy.
+// onlyAURLAndAToken checks that the README's commands work for a user who has no Kafka credentials. The user connects to a
+// coordsvc service, which uses TLS, requires a token and enforces an access policy.
 func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 	o.commitOffset("orders")
 	ca := kafkatest.NewAuthority(t, "platform")

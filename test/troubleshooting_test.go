@@ -68,7 +68,8 @@ func TestRepairInstructionsLinkToTheirPrerequisites(t *testing.T) {
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
 
-		// "Before you begin" itself sends readers to the section on restoring the quorum, so that section need not link back.
+		// The section on restoring the quorum needs no link to "Before you begin", because "Before you begin"
+		// sends readers there.
 		if link[1] != "restore-the-quorum-first" {
 			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}

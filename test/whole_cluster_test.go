@@ -64,8 +64,8 @@ func loopBreaksNothing(t *testing.T, o operator) {
 	w.verify(t)
 }
 
-// loopBreaksWrites checks that the restart loop from docs/rolling-restart.md makes writes fail if ok-to-stop ignores all
-// topics. It needs slow replication, so it must run after eachStateHasItsVerdict, which sets the throttle.
+// loopBreaksWrites runs the restart loop from docs/rolling-restart.md with --ignore-topic '*', and checks that writes then
+// fail. It must run after eachStateHasItsVerdict, because it needs the replication throttle that is set there.
 func loopBreaksWrites(t *testing.T, o operator) {
 	w := newWorkload(o, "orders")
 	code, restarted, output := runLoop(t, w, "--ignore-topic '*'")
@@ -74,9 +74,9 @@ func loopBreaksWrites(t *testing.T, o operator) {
 	require.NotZero(t, code, "a failed restart must fail the loop")
 }
 
-// runLoop runs the systemctl restart loop from docs/rolling-restart.md while the workload is writing. It replaces two
-// programs that the loop calls. The replacement for coordsvc adds flags. The replacement for ssh stops a test broker,
-// writes a megabyte that the broker misses, and starts the broker again.
+// runLoop runs the systemctl restart loop from docs/rolling-restart.md while the workload is writing. It passes the given
+// flags to each coordsvc command in the loop. A fake ssh restarts the test brokers, and writes a megabyte while each one
+// is down, so that the broker has to catch up.
 func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int32, output string) {
 	t.Helper()
 	restarts := httptest.NewServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {

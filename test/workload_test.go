@@ -41,9 +41,9 @@ func newWorkload(o operator, topic string) *workload {
 	return w
 }
 
-// Level and Log implement kgo.Logger, so that the workload can detect NOT_ENOUGH_REPLICAS. The producer retries a write
-// that gets this error, so the error appears only in the producer's log. If franz-go ever stops logging the error, the
-// check in loopBreaksWrites will fail.
+// Level and Log implement kgo.Logger, so that the workload can watch the producer's log for NOT_ENOUGH_REPLICAS. The
+// producer retries after this error instead of returning it. loopBreaksWrites expects to see the error, so that test will
+// fail if franz-go stops logging it.
 func (*workload) Level() kgo.LogLevel { return kgo.LogLevelDebug }
 
 func (w *workload) Log(_ kgo.LogLevel, _ string, pairs ...any) {
@@ -76,7 +76,8 @@ func (w *workload) write(topic string, kilobytes int) {
 	}
 }
 
-// run writes and commits ten times a second, until the test calls the returned function.
+// run starts writing a record and committing an offset ten times a second, in the background. This continues until the
+// test calls stop, or a write gets NOT_ENOUGH_REPLICAS.
 func (w *workload) run() (stop func()) {
 	ctx, cancel := context.WithCancel(w.refused)
 	var running sync.WaitGroup

@@ -26,9 +26,8 @@ const zooKeeperDown = "ZooKeeper is probably down"
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 
-	// Test Kafka 2.8 and an older version, because different requests can block an older broker. Before 2.8, a lookup waits
-	// for ZooKeeper if its internal topic is missing. coordsvc also has to ask an older broker for the Metadata of all
-	// topics, in a request that concurrent checks share.
+	// Also test a version before Kafka 2.8, where a lookup waits for ZooKeeper if its internal topic is missing. coordsvc
+	// also has to ask those versions for the Metadata of all topics, in a request that concurrent checks share.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
