@@ -19,9 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// stopwatch is a script that measures two times for the test: a page's first paint, and the paint of the complete page. To
-// get the second time, it adds an element to the complete page. That element has the attribute elementtiming, which makes
-// the browser report when the element is painted.
+// stopwatch is a script that reports a page's [loadTimes] to the test. To measure when the complete page is painted, it
+// waits for the page to load and then adds an element. The browser reports when that element is painted, because the
+// element has the attribute elementtiming.
 const stopwatch = `(async () => {
   const when = (type, name) => new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName(name)
     .forEach((entry) => done(entry.startTime))).observe({type}));
