@@ -179,7 +179,7 @@ func (c *cluster) electPreferred() error {
 	})
 }
 
-// await polls Metadata until check returns nil.
+// await polls Metadata until check returns nil. After [changeTimeout], it gives up and returns the last error.
 func (c *cluster) await(check func(metadataView) error) error {
 	return eventually(changeTimeout, func() error {
 		l, err := metadataAt(c.upToDateBroker())

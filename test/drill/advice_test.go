@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// This file checks the advice that coordsvc gives. It checks only the first step, because an operator does that first.
+// This file checks the first step of coordsvc's advice, because that step is where an operator starts.
 
 // A remedy is the kind of action that a step of coordsvc's advice asks for.
 type remedy int
@@ -98,8 +98,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 // whyNoBrokerCanStart returns what keeps brokers from starting right now, such as a dedicated controller that is down.
 // Advice to start a broker is then wrong. The result is "" if there is no obstacle that coordsvc should know about.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
-	// Only some commands can notice that ZooKeeper is down. Assume that coordsvc has noticed only if this
-	// answer mentions ZooKeeper.
+	// Only some commands can notice that ZooKeeper is down. If the diagnosis doesn't mention ZooKeeper, assume that coordsvc
+	// hasn't noticed.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:

@@ -57,7 +57,7 @@ type cluster struct {
 	stuck map[int32]func() error
 }
 
-// launch starts the kind of cluster that a state needs.
+// launch starts a Kafka cluster that fits the scenario s.
 func launch(t *testing.T, s state, dir string) (*cluster, error) {
 	c := &cluster{
 		ctx: t.Context(), network: newNetwork(t), dedicated: s.hasDedicatedController(),
@@ -166,8 +166,8 @@ func eventually(timeout time.Duration, try func() error) error {
 	}
 }
 
-// every runs the step function at an interval in the background. The returned function stops the repetition, and waits for
-// a step that is still running.
+// every calls step repeatedly in the background, and waits for interval before each call. The returned function ends the
+// loop, after waiting for any call in progress.
 func every(interval time.Duration, step func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {

@@ -51,8 +51,8 @@ func (r *run) compare() (last *round, err error) {
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 
-	// A wrong SAFE can depend on timing and appear in only one round. Keep the earlier SAFE answers if the cluster hasn't
-	// changed, so that tryStop can still test them by stopping a broker.
+	// A timing bug may make ok-to-stop wrongly answer SAFE in just one round. So, if the cluster hasn't changed, carry over
+	// the previous round's SAFE answers, which tryStop can then test by stopping a broker.
 	if err == nil && next.found.equal(previous.found) {
 		maps.Copy(next.safe, previous.safe)
 	}
@@ -83,7 +83,7 @@ func (r *run) steady() (found survey, err error) {
 			return err
 		}
 
-		// Kafka itself has no injected fault, so every broker and replica should become healthy. Keep waiting until they do.
+		// No injected fault affects Kafka itself, so also wait until every broker and replica is healthy.
 		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
@@ -114,8 +114,8 @@ func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
 	return nil
 }
 
-// askSteadily runs a round of queries and records its wrong answers. If the cluster changes during the round, the round
-// doesn't count and is repeated. The argument "found" is the latest survey of the cluster, or nil to make a new survey.
+// askSteadily runs a [round] of questions, and records coordsvc's wrong answers. If the cluster changes meanwhile, it
+// discards the round and tries again. Pass the latest [survey] as "found", or nil to make a new one.
 func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err error) {
 	const attempts = 4
 	for range attempts {
@@ -157,9 +157,8 @@ func (r *run) askInState(found survey) *round {
 	return round
 }
 
-// unchangedSince makes a new [survey] of the cluster, and reports whether it equals the earlier one. It also
-// fails the drill if a partition has stopped accepting writes and doesn't recover, because coordsvc's
-// requests may have harmed Kafka.
+// unchangedSince reports whether a new [survey] of the cluster equals the earlier one. If a partition has stopped
+// accepting writes and doesn't recover, the drill fails, because coordsvc's requests may have harmed Kafka.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A caller says how the drill queries coordsvc: by calling the service over REST, or by running a coordsvc command.
+// A caller is one of the drill's two ways to query coordsvc: a REST request to the service, or a coordsvc command.
 type caller int
 
 const (
@@ -46,8 +46,8 @@ func (r *run) proxied() []*kafkatest.Broker {
 	return nil
 }
 
-// startProxies starts one proxy for the service and one for the commands, so that neither uses up the faults that are
-// meant for the other. Call closeProxies afterward.
+// startProxies starts a separate proxy for each kind of [caller], if the run needs proxies. With a shared proxy, the
+// service could use up the faults that are meant for a coordsvc command, or the reverse. Call closeProxies afterward.
 func (r *run) startProxies() error {
 	r.proxies = map[caller]*proxy{}
 	if r.proxied() == nil {
@@ -110,7 +110,8 @@ func (r *run) terminalBootstrap() *kafkatest.Broker {
 	return r.upToDateBroker()
 }
 
-// terminalFlags returns the connection and timeout flags for a command, with a single bootstrap broker.
+// terminalFlags returns the connection and timeout flags for the CLI commands that the drill runs. The flags name only one
+// bootstrap broker.
 func (r *run) terminalFlags() []string {
 	return slices.Concat(r.connectionFlags(terminal, r.terminalBootstrap()), []string{"--timeout", r.timeout(terminal)})
 }

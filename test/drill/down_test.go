@@ -82,9 +82,9 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether a running broker may look down to coordsvc, so that the drill must accept that diagnosis.
-// Before Kafka 4, no other broker reports the address of a broker that is cut off from the cluster. The long-running
-// service already knows that address, but a new CLI process may have no way to learn it.
+// looksDown reports whether coordsvc is allowed to report a running broker as down. It is allowed if the broker is cut off
+// from the cluster and coordsvc can't learn its address. Before Kafka 4, no other broker reports that address. The
+// long-running service already knows it, but a new CLI process may not.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }
@@ -115,7 +115,8 @@ func (r *round) whyNotDown(id int32) string {
 	}
 }
 
-// compareDownBrokers checks that all answers of the round agree on which brokers are down.
+// compareDownBrokers checks that the answers of this [round] agree on which brokers are down. It skips answers that report
+// none as down, and queries that told coordsvc to ignore some brokers.
 func (r *round) compareDownBrokers() {
 	if len(r.reportedDown) > 1 {
 		r.disagree("the commands name different brokers", "%s", strings.Join(slices.Sorted(maps.Values(r.reportedDown)), "; "))

@@ -17,7 +17,7 @@ func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(
 func stateFromSeed(seed uint64) state {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s := state{seed: seed, release: releases[seed%uint64(len(releases))]}
-	// In most states, min.insync.replicas allows one broker to stop. Otherwise ok-to-stop would rarely answer SAFE.
+	// Usually pick a min.insync.replicas that allows one broker to stop. Otherwise ok-to-stop would rarely answer SAFE.
 	s.internalMin = oneOf(random, 1, 1, 1, 1, 2, 2, 2, 2, 2, 3)
 	for i, replicas := range []int{oneOf(random, 2, 3, 3, 3), oneOf(random, 1, 2, 2, 3, 3, 3, 3, 3)} {
 		minimum := max(1, replicas-oneOf(random, 0, 1, 1, 1, 1, 2, 2, 2, 2, 2))
@@ -74,8 +74,8 @@ func (s *state) pickOutage(random *rand.Rand) {
 	}
 }
 
-// pickFaultThatAllowsStop picks a state in which one broker has a fault, but stopping another broker is
-// usually still safe.
+// pickFaultThatAllowsStop gives one broker a random fault, and configures the topics so that it is usually still safe to
+// stop another broker.
 func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
 	if s.usesZooKeeper() { // with KRaft, stopping a broker while another is down would break the controller quorum
@@ -102,8 +102,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// The fault may hit the responses of one of these APIs. Requests that can block a broker's request handler are left out,
-	// because one unanswered request makes coordsvc stop sending them for a while.
+	// Choose the APIs whose responses the fault may disrupt. Leave out requests that can block a broker's request handler:
+	// if one of those goes unanswered, coordsvc stops sending them for a while.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -136,8 +136,8 @@ func (s *state) pickLostController(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickStuckHandlers picks a broker whose request handler threads get stuck. For half of the seeds, coordsvc uses TLS and
-// SASL. It can still log in to the stuck broker, because Kafka handles logins on its network threads.
+// pickStuckHandlers picks a broker whose request handler threads get stuck. For half of the seeds, it also turns on TLS
+// and SASL. Logins to the stuck broker still work, because Kafka handles them on its network threads.
 func (s *state) pickStuckHandlers(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	s.faults = []fault{{kind: suspendHandlers, broker: role(roles[0])}}
@@ -157,8 +157,8 @@ func (s *state) pickSlowBroker(random *rand.Rand) {
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
 
-	// For half of the seeds, also kill a second broker, so that wrong advice to restart the slow broker would do real harm.
-	// With KRaft, the three brokers are also the controllers, so having two of them down would break the quorum.
+	// For half of the seeds, also kill another broker. Wrong advice to restart the slow broker would then do real harm: with
+	// KRaft, two of the three controllers would be down, which breaks the quorum.
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}

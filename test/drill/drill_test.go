@@ -95,8 +95,8 @@ func chooseSeeds(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-// queueOf returns the states that the seeds select for one Kafka version. States with a dedicated controller are grouped
-// together, so that fewer clusters have to be started.
+// queueOf returns the scenarios (see [state]) that the seeds generate for one Kafka version. It groups the scenarios that
+// have a dedicated controller, so that the drill has to start fewer clusters.
 func queueOf(release string, seeds []uint64) <-chan state {
 	const batchSize = 100 // small enough that even a short drill tests both kinds of cluster
 	queue := make(chan state, len(seeds))
@@ -119,8 +119,8 @@ type drill struct {
 	report report
 }
 
-// work runs the queued states one after another on the same Kafka cluster. It starts a new cluster only after an error,
-// or if the next state needs a different controller setup (dedicated or combined).
+// work runs the queued scenarios (see [state]) one after another, until the queue is empty or the deadline has passed. It
+// reuses one Kafka cluster, and replaces it only after an error or to switch between dedicated and combined controllers.
 func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time.Time) {
 	var c *cluster
 	discard := func() {

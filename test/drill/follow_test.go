@@ -11,8 +11,8 @@ import (
 
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill can carry out a step that coordsvc has advised. The drill follows only known steps
-// that change the cluster, and only if each injected fault can be repaired in one step.
+// canFollow reports whether the drill can carry out coordsvc's advice s. The advice must be a known remedy that changes
+// the cluster, and each injected fault must be simple enough to repair in one step.
 func (r *run) canFollow(s step) bool {
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
@@ -76,8 +76,8 @@ func (r *run) restoreQuorum() (err error) {
 	return err
 }
 
-// start starts brokers concurrently, because a broker can't finish starting without a controller quorum, which may need
-// the other brokers. A broker that is already loading its logs is not restarted, but is allowed to finish starting.
+// start starts the given brokers. If one is already loading its logs, start lets it finish instead of restarting it. The
+// brokers start concurrently, because each needs the controller quorum, and the quorum may need the other brokers.
 func (r *run) start(ids ...int32) error {
 	var starts errgroup.Group
 	for _, id := range ids {

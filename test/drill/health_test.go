@@ -74,8 +74,9 @@ func (r *run) compareAfterAlert(previous *round) (*round, error) {
 	return r.askAgain(previous)
 }
 
-// checkHangAlert returns an error unless the service's metrics show the stuck brokers. For each internal topic, the
-// "not_served" count must be at least the number of partitions that those brokers lead.
+// checkHangAlert checks that coordsvc's metrics reveal the brokers whose request handlers are stuck. For example, if those
+// brokers lead three partitions of an internal topic, the metrics must count at least three of that topic's partitions as
+// "not_served".
 func (r *run) checkHangAlert(found survey) error {
 	s, err := r.program.scrape()
 	if err != nil {

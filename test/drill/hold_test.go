@@ -44,7 +44,8 @@ func (h *hold) pass(target string, api kmsg.Key) {
 	}
 }
 
-// checkWaiting returns nil once coordsvc seems to be waiting only for the responses that are held back.
+// checkWaiting returns an error unless coordsvc seems to be waiting only for ListGroups: the proxy is holding back a
+// ListGroups response, and no broker has responded to anything for half a second.
 func (h *hold) checkWaiting() error {
 	const silence = 500 * time.Millisecond
 

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// finishTime is how long coordsvc may still answer SAFE or "healthy" after an ISR has shrunk. Some time passes between
-// coordsvc's last read of the ISRs and the arrival of its answer, and the drill can't measure that time.
+// finishTime is a grace period after an ISR shrinks, during which coordsvc may still answer SAFE or "healthy". It allows
+// for the delay between coordsvc's last look at the ISRs and the arrival of its answer, which the drill can't measure.
 const finishTime = time.Second
 
 // An isrSample is one reading of a partition's ISR. The drill stops or pauses one of the three brokers, and reads the ISR
@@ -26,8 +26,8 @@ type isrHistory []isrSample
 // shrunkFor returns how long ago the ISR shrank to just the leader, as seen from the given time. For example, if the
 // samples show only the leader from second 5 to second 10, the result for second 8 is 3 seconds.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
-	// Start at the first sample that was requested at or after the given time, and walk back while the samples show only the
-	// leader. An earlier sample would not do as the start, because the ISR may have grown again since.
+	// Walk back through the samples for as long as they show only the leader. Start with the first sample that was requested
+	// at or after the given time, because an older sample could miss that the ISR had grown again by then.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, at.Sub(h[i].received))
@@ -35,8 +35,8 @@ func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	return age
 }
 
-// forbidsGoodAnswer reports whether a call that ended at the given time should have noticed that only the leader was in
-// sync. Such a call must not answer SAFE or "healthy". After the ISR shrinks, calls get a grace period of [finishTime].
+// forbidsGoodAnswer reports whether SAFE or "healthy" would be a wrong answer for a call that ended at the given time. It
+// is wrong if the leader had by then been the only in-sync replica for longer than [finishTime].
 func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }

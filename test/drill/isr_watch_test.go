@@ -25,9 +25,9 @@ type isrWatch struct {
 	samples isrHistory
 }
 
-// watchISR starts to watch the ISR of a partition that has a replica on the given broker. A change takes time to reach
-// every broker, and coordsvc must not be blamed for that delay. So the ISR counts as shrunk only if both other brokers
-// report it that way. The caller must call the watch's stop function.
+// watchISR starts to watch the ISR of a partition that has a replica on follower. The ISR counts as shrunk only if the
+// other two brokers both report that. This way, coordsvc isn't blamed for the time that a change takes to reach every
+// broker. The caller must call the watch's stop function.
 func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
 	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == follower.Addr() })
 	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())

@@ -26,7 +26,7 @@ const (
 	password      = "drill-password"
 )
 
-// A login has what the proxy and coordsvc need for TLS and SCRAM.
+// A login holds the settings for TLS and SCRAM: the proxy's TLS config, and the flags for coordsvc.
 type login struct {
 	server *tls.Config
 	flags  []string

@@ -49,7 +49,8 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
 
-	// Without a quorum, nobody can tell which of two brokers has the newer Metadata.
+	// If the quorum is lost and a broker is cut off, nobody can tell which broker has the newest Metadata. So accept a
+	// coordinator that differs from the leader that the drill found.
 	undecidable := r.quorumIsLost() && len(r.cutOff()) > 0
 	for i, result := range answer.Results {
 		about := question + ", " + result.Key

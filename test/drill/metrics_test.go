@@ -84,7 +84,8 @@ func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// hiddenFaults describes each metric that reports Kafka as healthier than it is.
+// hiddenFaults finds the metrics that make Kafka look healthier than it is. It returns a description of the
+// mistake for each one.
 func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	wrong := map[string]string{}
 	for keyType, topic := range internalTopics {

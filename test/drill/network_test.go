@@ -42,7 +42,7 @@ type link struct {
 	lost   bool // the link silently drops all data; guarded by network.mu
 }
 
-// A network relays connections, so that faults can drop their data without a firewall.
+// A network is a set of TCP relays. It lets the drill drop a connection's data without needing a firewall.
 type network struct {
 	t *testing.T
 

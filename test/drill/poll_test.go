@@ -108,8 +108,8 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until each gate in p.gates has completed a new call for which matches returns true. Calls that began
-// before awaitNew don't count.
+// awaitNew waits until every [gate] that p polls has completed a call for which matches returns true. It ignores calls
+// that began before the wait.
 func (p *poller) awaitNew(matches func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {

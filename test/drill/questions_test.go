@@ -45,8 +45,8 @@ func (r *run) newRound(found survey) *round {
 	}
 }
 
-// ask sends all queries to coordsvc, most of them concurrently, and checks the answers. The argument "found" shows Kafka's
-// real state: it holds the result of a test write to each partition.
+// ask sends the drill's queries to coordsvc, most of them concurrently. It checks the answers against Kafka's real state,
+// which the given [survey] describes.
 func (r *run) ask(found survey) *round {
 	round := r.newRound(found)
 	var questions sync.WaitGroup
@@ -76,9 +76,9 @@ func (r *run) ask(found survey) *round {
 	}
 
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// A request that needs an unreachable ZooKeeper blocks one of the broker's request handler threads. The service limits
-	// such requests, but each new CLI process would block another thread. So skip the CLI's explain and ok-to-stop if a
-	// fault can make ZooKeeper unreachable.
+	// Skip the CLI's explain and ok-to-stop if a fault can make ZooKeeper unreachable. Each new CLI process would block one
+	// more of a broker's request handler threads, which would be left waiting for ZooKeeper. The service limits its requests
+	// that need ZooKeeper, so it can still be asked.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)

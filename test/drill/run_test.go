@@ -13,7 +13,7 @@ import (
 // recoveryTimeout is how long coordsvc may take to report a healthy cluster again after the faults are repaired.
 const recoveryTimeout = 2 * time.Minute
 
-// A run tests coordsvc in one state (a cluster configuration with faults), and tracks which faults are active.
+// A run is the test of one scenario (see [state]). It tracks which faults are active.
 type run struct {
 	state
 	*cluster
@@ -83,8 +83,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 	return r.deleteTopics()
 }
 
-// playOutage injects the faults into Kafka and checks coordsvc's answers. Then it stops a broker that coordsvc called
-// safe to stop, follows coordsvc's advice, and repairs the cluster.
+// playOutage injects the faults into Kafka and checks coordsvc's answers. If ok-to-stop answered SAFE for any running
+// brokers, the drill tests that by stopping one of them. Finally, it follows coordsvc's advice and repairs the cluster.
 func (r *run) playOutage() error {
 	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {
@@ -175,7 +175,8 @@ func (r *run) deleteTopics() error {
 	return nil
 }
 
-// serve starts a new coordsvc service, so that the faults of earlier seeds have no effect on its answers.
+// serve starts a coordsvc service for this run. Each run gets a new service, so that the faults of earlier runs can't
+// affect the answers.
 func (r *run) serve(logName string) error {
 	flags := r.connectionFlags(service, r.bootstrap()...)
 	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("%s-%d.log", logName, r.seed)), flags...)

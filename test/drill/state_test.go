@@ -132,17 +132,18 @@ func (s state) has(wanted ...kind) bool {
 // fault.
 func (s state) isTransient() bool { return s.has(quickRestart, briefPause) }
 
-// kafkaIsHealthy reports whether no fault touches Kafka itself.
+// kafkaIsHealthy reports whether Kafka itself is free of faults. Topic churn and faults in coordsvc's
+// connections don't count.
 func (s state) kafkaIsHealthy() bool {
 	return !slices.ContainsFunc(s.faults, func(f fault) bool { return f.kind.hitsKafka() })
 }
 
-// onlyTroublesCoordsvc reports whether the state has faults, and all of them leave Kafka healthy. A slow link between
-// coordsvc and Kafka is one such fault.
+// onlyTroublesCoordsvc reports whether the scenario has at least one fault, but none that harms Kafka itself. For example,
+// a slow link from coordsvc to Kafka affects only coordsvc.
 func (s state) onlyTroublesCoordsvc() bool { return len(s.faults) > 0 && s.kafkaIsHealthy() }
 
-// survivesStop reports whether every partition of the healthy cluster still meets min.insync.replicas if one broker
-// stops.
+// survivesStop reports whether every partition can lose one broker and still meet min.insync.replicas. It assumes that all
+// replicas are in sync.
 func (s state) survivesStop() bool {
 	needsAll := func(t topic) bool { return t.min == t.replicas }
 	return s.internalMin < brokers && !slices.ContainsFunc(s.topics, needsAll)

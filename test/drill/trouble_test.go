@@ -23,7 +23,8 @@ var (
 	alarm = regexp.MustCompile(`(is|are) down|Start broker|ommits fail`)
 	// ownTrouble matches an answer that reports coordsvc's own timeout or connection problem, and doesn't blame Kafka.
 	ownTrouble = regexp.MustCompile(`(?i)could not check|ran out of time|--timeout|not_checked|no connection became free|still connecting`)
-	// noResponse matches a report of a lost or late response, and closedConnection matches a report of a cut connection.
+	// noResponse matches a message about a lost or late response. closedConnection matches a message about a
+	// closed connection.
 	noResponse       = regexp.MustCompile(`(?i)not respond|no response|not answer|no answer|in time|timeout|timed out|deadline`)
 	closedConnection = regexp.MustCompile(`(?i)closed|reset|EOF|connection`)
 )
@@ -47,8 +48,8 @@ func (s state) isJustified(answer string) bool {
 	}
 }
 
-// playTrouble tests a state whose faults leave Kafka healthy, such as a slow link or a lost response. No alert about
-// Kafka may fire, and coordsvc must recover.
+// playTrouble tests faults that leave Kafka healthy, such as a slow link or a lost response. coordsvc must recover from
+// them, and must not trigger an alert about Kafka.
 func (r *run) playTrouble() error {
 	before, err := r.steady()
 	if err != nil {
@@ -129,9 +130,9 @@ func (r *run) healProxies() error {
 	return nil
 }
 
-// watchAlerts checks in the background whether the service's metrics would fire a false alert. The returned function ends
-// the watch and returns the false alerts. Scrapes are more frequent than the refreshes of the metrics from Kafka, so that
-// no value is missed.
+// watchAlerts scrapes the service's metrics in the background, and looks for values that would fire a false alert. It
+// scrapes more often than the service refreshes those values, so that it misses none. The returned function stops the
+// scraping and returns the false alerts.
 func (r *run) watchAlerts(found survey) (end func() map[string]string) {
 	alerts := map[string]string{}
 	ended := make(chan struct{})

@@ -25,14 +25,14 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether coordsvc may mistake a slow broker for an unresponsive one, and say that commits fail
-// there. The drill accepts that mistake, because by design coordsvc gives up on a broker after two probes time out. With a
-// long timeout, coordsvc has no such excuse.
+// mayLookSilent reports whether the drill allows coordsvc to treat a slow broker as unresponsive, and to say that commits
+// fail there. By design, coordsvc gives up on a broker after two probes time out, so the drill accepts this mistake unless
+// the call has a long timeout.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
-// zooKeeperLooksDown reports whether a running ZooKeeper may look down to coordsvc. By design, coordsvc concludes that
-// ZooKeeper is down when a broker doesn't answer requests for topic configs. A broker also fails to answer them if it is
-// cut off, or if its request handlers are stuck.
+// zooKeeperLooksDown reports whether coordsvc may conclude that ZooKeeper is down even though it is running. By design,
+// coordsvc blames ZooKeeper when a broker doesn't answer requests for topic configs. But the broker may just be cut off,
+// or have stuck request handlers.
 func (r *run) zooKeeperLooksDown() bool {
 	return r.usesZooKeeper() && len(r.cutOff())+len(r.stuck) > 0
 }

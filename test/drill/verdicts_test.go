@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// failingCommits matches the claim in a summary that commits fail now.
+// failingCommits matches a sentence in which coordsvc says that commits are failing now.
 var failingCommits = regexp.MustCompile(`ommits fail(\.|$| in | for )`)
 
 // alreadyDown matches an error message that says that a broker is down.
@@ -105,9 +105,9 @@ func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) 
 	}
 }
 
-// noteVerdict checks an answer of ok-to-stop for broker b, and records a SAFE verdict for tryStop to test later. It
-// returns an error for a verdict that would be wrong in a healthy cluster, such as WAIT. An injected fault can still
-// excuse that error (see [run.askInState]).
+// noteVerdict checks the answer of ok-to-stop for broker b. If the verdict is SAFE, it is saved for [run.tryStop] to test
+// later. noteVerdict returns an error if a healthy cluster should get a different verdict. [run.askInState] then decides
+// whether an injected fault explains the difference.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)

@@ -152,7 +152,8 @@ func (w *witness) write(leader *kafkatest.Broker, p topicPartition) error {
 	return nil
 }
 
-// steady repeats the survey until two consecutive surveys have the same results, and returns the last.
+// steady repeats the test writes to every partition (a [survey]) until two consecutive surveys agree, and returns the last
+// one. It fails if that doesn't happen within changeTimeout.
 func (w *witness) steady() (survey, error) {
 	last := w.survey()
 	err := eventually(changeTimeout, func() error {
