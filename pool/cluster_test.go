@@ -744,7 +744,7 @@ func TestPanicInDialIsReturnedAsAnError(t *testing.T) {
 	requireKind(t, err, Unreachable, "broker:9092", "panic: at the disco")
 }
 
-func TestUsingAConnectionAfterReleasePanics(t *testing.T) {
+func TestUsingALeaseAfterReleasePanics(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// The cases are an empty list, an unknown broker (7), and the only broker of the cluster (1).
+// OkToStop rejects an empty list, an unknown broker (7), and a request to stop every broker (1 is the only one).
 func TestOkToStopRejectsInvalidNodeIDs(t *testing.T) {
 	s, _ := serviceOver(t)
 	for _, nodes := range [][]int32{nil, {7}, {1}} {

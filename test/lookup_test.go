@@ -36,7 +36,7 @@ func newEnvironment(t *testing.T, r release, bootstrap []string) *environment {
 	return &environment{release: r, bootstrap: bootstrap, service: service, askers: askers(t, service, bootstrap, r.flags()...)}
 }
 
-// question returns a lookup of the keys, with a timeout that suits the key type and the Kafka version.
+// question builds a lookup request for the keys, with a timeout that suits the key type and the Kafka version.
 func (e *environment) question(t coordsvcv1.KeyType, keys []string) question {
 	return question{keyType: t, keys: keys, timeout: e.timeout(t)}
 }

@@ -154,7 +154,7 @@ func isRegular(path string) bool {
 
 // inlineSecret copies a secret out of a properties file that can be read only once, such as a pipe, because the secret
 // can't be reloaded from there. For example, it replaces the setting kafka.sasl.password-file with kafka.sasl.password. It
-// returns a setting unchanged if it has no such counterpart.
+// returns other settings unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -155,7 +155,7 @@ func strictKDC(t *testing.T, failures *atomic.Int32, delay time.Duration) string
 	})
 }
 
-func TestLoginWithAWrongKeytabIsNotRepeatedAtASecondKDCIfTheFirstIsSlow(t *testing.T) {
+func TestWrongKeytabCausesOnlyOneFailedLoginEvenIfKDCsAreSlow(t *testing.T) {
 	var failures atomic.Int32
 	settings := settingsFor(t, "", strictKDC(t, &failures, 2*nextKDCAfter), strictKDC(t, &failures, 2*nextKDCAfter))
 	_, err := newClient(t, settings).Begin(t.Context(), "kafka.test")

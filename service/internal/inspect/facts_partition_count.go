@@ -207,7 +207,7 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 
 // confirm repeats a lookup that returned unexpected coordinators, because a leader election can look like a changed
 // partition count. It reads the partition leaders before and after the lookup, on the same connection. The result has the
-// latest leaders in Topic, and Changed is true if a coordinator contradicts both reads.
+// latest leaders in Topic, and Changed is true if the lookup disagrees with the leaders both times.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {
