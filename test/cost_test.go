@@ -37,7 +37,11 @@ func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 	web := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 	t.Cleanup(web.CloseIdleConnections)
 
-	for _, c := range []struct{ keys, callers, calls int }{{1, 16, 20_000}, {100, 8, 4_000}, {10_000, 2, 100}} {
+	for _, c := range []struct{ keys, callers, calls, rounds int }{
+		{1, 16, 20_000, 10},
+		{100, 8, 12_000, 30}, // closest to the limit, so it needs the most samples
+		{10_000, 2, 100, 10},
+	} {
 		keys := kafkatest.WellFormedKeys(0, "cost", c.keys)
 		req := &coordsvcv1.FindCoordinatorsRequest{Keys: keys}
 		body, err := protojson.Marshal(req)
@@ -68,11 +72,15 @@ func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 			_, err = io.Copy(io.Discard, resp.Body)
 			return err
 		}
+
+		// The speed of a shared machine can change from one second to the next. Alternate often, so that this affects both
+		// protocols alike.
 		var grpcCost, restCost time.Duration
-		for range 3 { // alternate, so that other load on the machine affects both protocols alike
-			grpcCost += service.cost(t, c.callers, c.calls/3, overGRPC)
-			restCost += service.cost(t, c.callers, c.calls/3, overREST)
+		for range c.rounds {
+			grpcCost += service.cost(t, c.callers, c.calls/c.rounds, overGRPC)
+			restCost += service.cost(t, c.callers, c.calls/c.rounds, overREST)
 		}
+
 		ratio := float64(restCost) / float64(grpcCost)
 		t.Logf("%6d keys per call: CPU time per call is %v over gRPC and %v over REST, a ratio of %.2f", c.keys,
 			grpcCost/time.Duration(c.calls), restCost/time.Duration(c.calls), ratio)
