@@ -260,6 +260,18 @@ func TestClusterHealthCheckNamesACrashedBrokerInItsHeadline(t *testing.T) {
 
 func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
+
+	// afterElection makes the first response say that the quorum has no leader. All later responses have the given code.
+	afterElection := func(code kafkawire.ErrorCode) func(*quorum) {
+		var hasResponded atomic.Bool
+		return func(q *quorum) {
+			q.Partition.ErrorCode = code
+			if !hasResponded.Swap(true) {
+				q.Partition.ErrorCode = kafkawire.ErrNotLeaderOrFollower
+			}
+		}
+	}
+
 	for name, c := range map[string]struct {
 		alter func(*quorum)
 		want  string
@@ -275,6 +287,8 @@ func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
 			q.Partition.Voters[1].LastCaughtUpMillis = -1
 			q.Partition.Voters[2].LastCaughtUpMillis = -1
 		}, "NOT_SAFE"},
+		"leaderless, then working": {afterElection(kafkawire.ErrNone), "SAFE"},
+		"leaderless, then refused": {afterElection(kafkawire.ErrInvalidRequest), "SAFE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

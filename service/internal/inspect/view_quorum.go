@@ -161,9 +161,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	}
 
 	err = i.cluster.NameQuota(err, pool.Want{})
-	// A broker may have answered "no quorum leader" to one attempt, and then a retry timed out. Report the broker's answer,
-	// which says more than the timeout.
-	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) {
+	// A broker may have answered "no quorum leader" to one attempt, and then a retry timed out or lost its connection.
+	// Report the broker's answer, because the failed retry says nothing about the quorum.
+	if refusal := i.quorumWait.refusalSince(began); refusal != nil {
 		err = refusal
 	}
 	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= enough
@@ -231,11 +231,16 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 		w.ended = time.Now()
 		if !timedOut(err) {
 			w.since = w.ended
-			w.refusal = nil
 		}
-		if showsNoLeader(err) {
+
+		// Only a response changes w.refusal. A timeout or a lost connection doesn't show that the quorum has a leader again.
+		_, hasErrorCode := errors.AsType[codeError](err)
+		switch {
+		case showsNoLeader(err):
 			w.refusal = err
 			w.refusedAt = w.ended
+		case err == nil, hasErrorCode:
+			w.refusal = nil
 		}
 
 		return q, err
