@@ -552,8 +552,12 @@ func TestCommandLineFlagsAreCreatedOnlyForTheGivenConfigSections(t *testing.T) {
 
 // If a flag has no placeholder for its value, the help text shows the name of a Go type instead.
 func TestEveryFlagHasAPlaceholderForTheHelpText(t *testing.T) {
-	for s := range All() {
-		require.NotEmpty(t, placeholder(s), s.Path)
+	fields := NewFlags().fields.Elem().Type()
+
+	require.NotZero(t, fields.NumField())
+	for n := range fields.NumField() {
+		tag := fields.Field(n).Tag
+		require.NotEmpty(t, tag.Get("placeholder"), tag.Get("name"))
 	}
 	require.Equal(t, "AUDIENCE,...", placeholder(find(table, "auth.oidc.audience")))
 }
