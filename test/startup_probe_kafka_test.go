@@ -27,9 +27,13 @@ const (
 )
 
 // TestKafkaStartupProbe tests the probe from docs/startup-probe.md by restarting brokers while a producer writes with
-// acks=all. The test takes minutes, so it does nothing unless the flag -probe-versions lists Kafka versions. Run it with
+// acks=all. The test takes minutes, so it is skipped unless the flag -probe-versions lists Kafka versions. Run it with
 // make test-probe.
 func TestKafkaStartupProbe(t *testing.T) {
+	if *probeVersions == "" {
+		t.Skip("takes minutes: run by make test-probe (-probe-versions)")
+	}
+
 	for version := range strings.FieldsFuncSeq(*probeVersions, func(r rune) bool { return r == ',' }) {
 		t.Run(version, func(t *testing.T) {
 			kafkatest.RequireReal(t, version)
