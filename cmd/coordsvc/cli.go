@@ -142,9 +142,8 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. If words[0] names a command that takes flags for settings, such as
-// --kafka-brokers, only that command gets those flags, because they are numerous enough to slow kong down. Otherwise all
-// such commands get them.
+// newCLI returns the command definitions for kong. Settings flags, such as --kafka-brokers, are numerous enough to slow
+// kong down. So newCLI takes the command line, and adds those flags only to the command that is about to run.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
@@ -171,6 +170,7 @@ func newCLI(words ...string) *cli {
 		return c
 	}
 
+	// The command line doesn't begin with one of the commands above, so add the settings flags to all of them.
 	for _, add := range addSettings {
 		add()
 	}

@@ -107,8 +107,8 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters in the local settings, or only the one that the flags name. It also returns how many
-// clusters it tried to list. The list is shorter than that if a cluster fails with an error, such as invalid settings.
+// listFromSettings lists the clusters in the local settings. The flag --cluster can narrow the list to one cluster. A
+// cluster that fails with an error is left out of the list, but is still counted in the result "wanted".
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

@@ -87,16 +87,16 @@ func (c *demoCmd) Run(inv *invocation) error {
 	return errors.Join(err, <-stopped)
 }
 
-// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The demo's service listens
-// only on 127.0.0.1, and moves to a free port if a default port is in use. demoSettings returns one message for each such
-// move. The service logs only warnings and errors, so that the example commands stay visible. It also stops without a
-// delay after Ctrl-C.
+// demoSettings changes some defaults to suit the demo, and keeps any value that the user has set. It returns a message for
+// each listener that had to move to a free port because its default port is in use.
 func demoSettings(loaded *config.Loaded) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }
+	// Log only warnings and errors, so that the demo's example commands stay visible.
 	if !given("log.level") {
 		loaded.Log.Level = "warn"
 	}
+	// Let the demo stop without a delay after Ctrl-C.
 	if !given("shutdown.drain-delay") {
 		loaded.Shutdown.DrainDelay = 0
 	}

@@ -49,8 +49,8 @@ func (c *keysCmd) Run(inv *invocation) error {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
-		// An error about the request field node_ids should name the flag --broker. The shared helper lookupFailure doesn't add
-		// that name, because other commands take their node ids as positional arguments.
+		// Name the flag --broker in an error about node ids. lookupFailure leaves the flag out, because it also serves
+		// commands that take node ids as positional arguments.
 		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}

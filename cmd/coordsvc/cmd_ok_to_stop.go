@@ -110,8 +110,8 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(shown) > 0 {
 		failing := ""
-		// Show the heading EXAMPLES only if there are failing partitions to list under it. Rows with failing partitions are
-		// sorted first, so one row is enough to tell.
+		// The column EXAMPLES names partitions that would fail, so it needs a heading only if there are any. Failures are
+		// sorted to the top, so checking the first row is enough.
 		if _, names := outcomeTexts(shown[0]); names != "" {
 			failing = "EXAMPLES"
 		}

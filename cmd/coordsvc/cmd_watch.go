@@ -99,8 +99,8 @@ type watcher struct {
 type watched struct {
 	outcome string // the coordinator, or the error's reason
 	warned  bool
-	// superseded is true if a call has failed since this key was last printed. The key's next result is then printed
-	// even if it is unchanged, to show that the outage is over.
+	// superseded is true if a failed call has made the last line printed for this key out of date. The watcher then prints
+	// the key's next result even if it is unchanged, so that the user sees the outage end.
 	superseded bool
 }
 

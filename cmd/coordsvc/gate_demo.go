@@ -21,8 +21,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// A user who passes --server probably wants the demo, so don't fail just because a settings file names a real cluster.
-	// Compare the demo only with brokers that an environment variable names.
+	// The user has typed the demo's address after --server, so they probably do want the demo. A real cluster in the
+	// settings file is then no reason to fail. Only brokers set in an environment variable still suggest a mistake.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}

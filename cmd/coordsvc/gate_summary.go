@@ -14,8 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The reasons are sorted worst first, and the headline stands for those with the worst verdict. Add an "Also:" line
-		// for each of the others.
+		// The headline already covers the first reason, which is the worst, and any reason with the same verdict. Give each
+		// milder reason a line of its own.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}
@@ -57,8 +57,8 @@ func summaryText(a gateAnswer) string {
 	return text.String()
 }
 
-// lastResortText joins a condition, such as "If broker 2 is permanently lost", and the advice for that case into one
-// sentence. Lowercasing the advice's first letter is safe, because the advice begins with an ordinary word, not a name.
+// lastResortText puts a condition, such as "If broker 2 is permanently lost", in front of the advice for that case.
+// Lowercasing the advice's first letter is safe, because the advice begins with an ordinary word, not a name.
 func lastResortText(last *coordsvcv1.LastResort) string {
 	advice := last.GetAdvice()
 	first := min(1, len(advice))

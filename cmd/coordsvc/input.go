@@ -131,8 +131,7 @@ func (k askedKey) place() string {
 	return fmt.Sprintf("line %d of standard input: ", k.line)
 }
 
-// maxBadKeys limits how many invalid keys an error message lists. The same limit applies to warnings about keys that look
-// like a coordinator's node id (see coordinatorIDs).
+// maxBadKeys limits how many invalid or suspicious keys a command points out to the user.
 const maxBadKeys = 5
 
 // checkKeys returns an error if any key is invalid, so that the command fails before it connects.

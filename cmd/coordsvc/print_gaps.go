@@ -113,9 +113,9 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". That ACL would lock out other
-// clients if the brokers have allow.everyone.if.no.acl.found=true. So the Command must be printed together with a warning.
-// The gap's Cause contains one.
+// mayLockOut reports whether the command suggested for a gap could lock other clients out of Kafka. An ACL on the resource
+// "*" does that if the brokers have allow.everyone.if.no.acl.found=true. Print the command only together with a warning,
+// such as the one in the gap's Cause.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
