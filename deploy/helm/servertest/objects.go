@@ -120,9 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits up to 30 seconds for Pod events, which arrive with a delay. For example, after one of 3 ready
-// Pods is deleted, seen(ctx, 2) waits until the watch has counted 2 or fewer ready Pods. The watch starts
-// counting once all Pods are ready.
+// seen lets the watch catch up with Pod events, which arrive with a delay. It blocks until the watch has seen all Pods
+// ready, and the count of ready Pods has then reached the given number or lower. It gives up after 30 seconds.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
