@@ -50,13 +50,13 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout limits the default dial timeout to a quarter of a command's timeout. Connecting can take three dial
-// timeouts: two for ApiVersions requests that Kafka 0.9.0 ignores, and one for Metadata. The last quarter leaves time to
-// report a broker that never answers.
+// dialsWithinTimeout is how many default dial timeouts must fit into a command's timeout. Connecting can use up three,
+// because Kafka 0.9.0 ignores two ApiVersions requests before coordsvc tries Metadata. The fourth leaves time to report a
+// broker that never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adjusts the settings to the timeout of a CLI command (lookup.default-timeout). It raises the limits that
-// would end the command early, and shortens a default dial timeout that is too long for it. Call it before Connect.
+// FitTimeouts adapts the other timeouts in the settings to the time that a CLI command may take (lookup.default-timeout).
+// Call it before Connect.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 
@@ -64,6 +64,7 @@ func FitTimeouts(loaded *config.Loaded) {
 	// not cut it short.
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
 	loaded.Pool.AcquireTimeout = max(loaded.Pool.AcquireTimeout, timeout)
+	// Give up on a silent broker early enough that the command still has time to report it.
 	if loaded.Origin("kafka.dial-timeout").Source == config.SourceDefault {
 		loaded.Kafka.DialTimeout = min(loaded.Kafka.DialTimeout, timeout/dialsWithinTimeout)
 	}

@@ -13,9 +13,8 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent is the highest useful GC percentage (GOGC). Go's minimum heap size is 4 MiB at 100%, and
-	// grows in proportion to the percentage. At maxGCPercent, the minimum equals heapRoom, so a higher
-	// percentage would only waste memory.
+	// maxGCPercent caps the GC percentage (GOGC). Go lets even a tiny heap grow to 4 MiB at 100%, to 8 MiB at 200%, and so
+	// on. At the cap, that size reaches heapRoom, so a higher percentage would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 
