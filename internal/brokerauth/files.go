@@ -27,9 +27,8 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// An entry in files may point to kafka.properties-file, which can contain secrets and certificates inline.
-// For such an entry, loadReloadable extracts the value that belongs to the entry's Setting, and passes only
-// that value to the callback.
+// A secret or certificate can also be written inline in the Kafka properties file. The function `parse` then finds that
+// value in contents.bySetting, as if it had a file of its own.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -74,9 +73,8 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner is the user name or client id that the secret belongs to, as read at startup. ownerSetting is the setting that
-	// it came from, such as kafka.sasl.username. If the secret is in the Kafka properties file and the owner in that file
-	// changes, coordsvc refuses to reload the secret.
+	// owner is the user name or client id that goes with the secret, as read at startup. ownerSetting names the setting that
+	// holds owner, such as kafka.sasl.username.
 	ownerSetting, owner string
 }
 
@@ -97,11 +95,13 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// The secret is in a separate file, which should reload even if the Kafka properties file has a mistake. So give
-		// loadReloadable an empty config.Kafka, which names no properties file to read.
+		// loadReloadable would also read the Kafka properties file, and a mistake there would block the reload. This secret
+		// has a file of its own, so hide the properties file by passing an empty config.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
+		// The user name or client id is read only at startup. If the properties file now has a different one, refuse the
+		// reload, so that the old name isn't paired with the new secret.
 		if inClient && found.client.Value(f.ownerSetting) != f.owner {
 			return nil, &reload.Error{File: f.File, Err: fmt.Errorf("the file now has a different %s; restart coordsvc to use it", f.ownerSetting)}
 		}

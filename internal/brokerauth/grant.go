@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register the refresh token now, before the first token request. Another cluster may use the same token first and get a
-	// replacement for it. Registering ensures that g gets that replacement too, even if the other cluster's token file
-	// changes in the meantime.
+	// Two clusters can start with the same refresh token, and the endpoint may replace it when either one uses it. Start
+	// sharing the token now, so that this cluster learns of a replacement. Waiting until the first token request could be
+	// too late, because the other cluster drops the replacement when its token file changes.
 	g.sharedRefreshToken()
 	return g, nil
 }

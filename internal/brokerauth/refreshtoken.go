@@ -12,9 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens lets clusters share a refresh token, so that all of them learn when the endpoint replaces it. The map has
-// an entry for each [grant] (one cluster's OAuth credentials) with a refresh token. Grants that share a token point to the
-// same [refreshToken].
+// refreshTokens holds the refresh token of each [grant] (one cluster's OAuth credentials). Several clusters can use the
+// same token, and the token endpoint may replace it. Those clusters point to one shared value, so that all of them see the
+// replacement.
 var refreshTokens = struct {
 	sync.Mutex
 

@@ -47,8 +47,8 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 // current returns an access token for a broker, and fetches a new one if necessary. Concurrent callers share one fetch.
 // The fetch continues after ctx ends, because its response may contain a new refresh token that must not be lost.
 func (t *tokens) current(ctx context.Context) (string, error) {
-	// A caller without a usable token depends on the fetch, so pause that caller's timeout while the fetch waits for DNS.
-	// Other callers need no extra time, because they can fall back on the old token.
+	// Without a usable token, the caller has to wait for the fetch. A name server that is down could use up the caller's
+	// whole timeout, so pause the timeout while the fetch waits for DNS.
 	if token, _ := t.last(); !isUsable(token) {
 		stop := t.resolving.ShareWith(ctx)
 		defer stop()
