@@ -27,8 +27,8 @@ const (
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// replicaAfter is how long a primary KDC may be silent before the next KDC gets the request too. It is longer than
-	// nextKDCAfter because the primary may be in a distant data center.
+	// replicaAfter takes the place of nextKDCAfter while we wait for a primary KDC. A primary gets more time, because it may
+	// be in a distant data center.
 	replicaAfter = time.Second
 	// maxReply limits a KDC's reply over TCP, in bytes. Even the ticket of an account in many Active Directory groups
 	// is far smaller.
@@ -66,8 +66,8 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// With the primaries first, a wrong key counts as only one failed login, because a primary's refusal is final. The order
-	// that kinit uses would cause two failed logins: one on a replica, and another when it retries on the primary.
+	// This order also keeps a wrong key from counting as two failed logins. A client that asks a replica first, as kinit
+	// does, has to repeat a refused login on the primary KDC. A refusal by the primary needs no second try.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

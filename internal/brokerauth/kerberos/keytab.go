@@ -38,8 +38,8 @@ func (p principal) isValid() bool {
 	return isPrintable(p.name) && isPrintable(p.realm)
 }
 
-// parsePrincipal parses name@REALM. If text has no realm, the result gets defaultRealm, even an empty one. An empty text
-// gives the zero principal.
+// parsePrincipal parses a Kerberos principal of the form name@REALM. A name without "@" gets defaultRealm. The empty
+// string gives the zero principal.
 func parsePrincipal(text, defaultRealm string) principal {
 	if at := strings.LastIndex(text, "@"); at >= 0 {
 		return principal{text[:at], text[at+1:]}
@@ -168,8 +168,8 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		return key, nil
 	}
 
-	// This error doesn't make coordsvc pause its logins (see refusalPause). The KDC has not seen a wrong key, so it has
-	// counted no failed login toward a lockout.
+	// After the KDC refuses a key, coordsvc pauses its logins so that the account isn't locked (see refusalPause). A missing
+	// key needs no pause, because the KDC has counted no failed login.
 	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
 	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
 		k.owner, name, keytabSetting)

@@ -28,8 +28,8 @@ type loginHistory struct {
 // several clusters may log in with the same Kerberos keys.
 var loginHistories sync.Map
 
-// loginHistoryOf returns the loginHistory for logins with the Kerberos keys k at the given KDCs, and creates the history
-// if necessary. Two keytabs share one history if they hold the same principal, key version and keys.
+// loginHistoryOf returns the record of whether the given KDCs have refused a keytab's keys, and creates the record on
+// first use. Copies of a keytab share one record, so a refusal of one copy also pauses logins with the others.
 func loginHistoryOf(k *keys, kdcs []string) *loginHistory {
 	digest := sha256.New()
 	fmt.Fprintln(digest, k.owner, k.version, slices.Sorted(slices.Values(kdcs)))

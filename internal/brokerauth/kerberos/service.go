@@ -100,8 +100,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 }
 
 // sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting ticket
-// t. We build the authenticator ourselves, because it must name the client's realm. gokrb5 would name the realm that
-// issued t. These realms differ once referrals reach a third realm, and the KDC would then refuse the request.
+// t. The authenticator must name the client's realm, but gokrb5 would name the realm that issued t, so we build it
+// ourselves. For example, if a client of realm A is referred to B and then to C, gokrb5 would name B, and C would refuse
+// the request.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {
