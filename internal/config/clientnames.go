@@ -25,10 +25,10 @@ var sameInClient = []string{
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records what the user's Kafka client file calls a setting, so that messages can use that name. It skips
-// settings whose path neither ends in "-file" nor is in sameInClient. The last argument describes the client file, as in
-// "the JAAS file".
+// noteClientName remembers what the user's Kafka client file calls a setting, so that a message can say bootstrap.servers
+// instead of kafka.brokers. The last argument describes the client file, for example "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
+	// Use the client's name only for a setting that corresponds to a single client config.
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)
 	}

@@ -150,8 +150,8 @@ var kafkaPaths = func() *regexp.Regexp {
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces limits what a named cluster inherits from the kafka section. If the cluster sets a key of this map, it doesn't
-// inherit the listed settings. For example, a cluster with its own user name doesn't inherit the password, which may
+// replaces maps a setting to the shared settings that a named cluster stops inheriting when it has its own value for that
+// setting. For example, a cluster with its own user name doesn't inherit the password in the kafka section, which may
 // belong to another user.
 var replaces = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
@@ -247,9 +247,9 @@ func (l *Loaded) Clusters() []*Loaded {
 	return append([]*Loaded{l}, l.named...)
 }
 
-// Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the cluster in
-// kafka.brokers. If kafka.brokers is not set, an empty name works only if there is exactly one named cluster. Settings
-// that have mistakes are still returned, together with the error from [Loaded.Check].
+// Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the default
+// cluster: the one at kafka.brokers, or else the only named cluster. If the cluster's settings have mistakes, Select
+// returns both the settings and the error from [Loaded.Check].
 func (l *Loaded) Select(name string) (*Loaded, error) {
 	clusters := l.Clusters()
 	if name == "" && len(clusters) > 0 && (clusters[0].Cluster == "" || len(clusters) == 1) {

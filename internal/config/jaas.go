@@ -44,8 +44,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// Don't let the JAAS file turn on GSSAPI if the properties file has security.protocol. Package clientfile turns every
-	// valid security.protocol into a value for kafka.tls.enabled, so test for that value.
+	// If the properties file has security.protocol, that config decides whether to use SASL, and the JAAS file must not turn
+	// on GSSAPI. A valid security.protocol is always translated to a value for kafka.tls.enabled, so that value shows
+	// whether the file has one.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

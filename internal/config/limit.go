@@ -25,8 +25,8 @@ type Limit struct {
 
 	// words maps each synonym, in lower case, to the value in OneOf that it stands for.
 	words map[string]string
-	// separators holds the characters at which a list setting is split into entries. A value that is not a YAML list is also
-	// split at commas and line breaks.
+	// separators holds extra characters that separate the entries of a list setting, even inside one item of a YAML list. In
+	// a plain string, commas and line breaks separate entries too.
 	separators string
 	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string

@@ -30,9 +30,9 @@ type Sources struct {
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
-	// OneCluster is true if the command uses only one cluster, and so must not fail because of mistakes in the others. Load
-	// then doesn't report invalid or contradictory values in the clusters section. Instead, [Loaded.Select] and
-	// [Loaded.Check] report those of the chosen cluster.
+	// OneCluster is true if the command uses only one cluster, so that a mistake in another cluster's settings must not stop
+	// it. Load then doesn't report invalid or contradictory values in the clusters section. [Loaded.Select] and
+	// [Loaded.Check] report them later, for the chosen cluster only.
 	OneCluster bool
 	// Ignore lists the sections that the command doesn't use, for example kafka. Load skips their values.
 	Ignore []string

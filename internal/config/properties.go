@@ -50,8 +50,8 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	}
 	file, wrong := clientfile.Read(path, text)
 	if wrong == nil {
-		// If the OAuth login is incomplete, read the file again with the environment variables that override its options. The
-		// settings of the named clusters also count toward a complete login.
+		// The OAuth login may lack a part, such as the client secret, that an environment variable supplies. In that case,
+		// read the file again with the variables applied.
 		if l.Kafka.Variables = l.variablesFor(file, valuesByPath, clusters); l.Kafka.Variables != nil {
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
@@ -102,17 +102,17 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// The first setting in a group is usually the secret. If the file doesn't have it, keep the file's other settings of
-		// that group. For example, the user name can come from the file, and the password from a flag.
+		// Ignore the file's values for these related settings only if the file has the first of them, such as the password. A
+		// file with just a user name can thus still be combined with a password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
 		}
 	}
-	// If the user chooses a keytab or ticket cache, for example with a flag, ignore the client file's conflicting Kerberos
-	// settings. Don't add kerberosPrincipal to the list below. If the user gives only a principal, the client file's keytab
-	// must still apply. Otherwise the login would use the default ticket cache.
+	// A keytab or ticket cache that the user chooses, for example with a flag, overrides the client file's conflicting
+	// Kerberos settings. kerberosPrincipal is deliberately missing from this list. A user who gives only a principal should
+	// still log in with the file's keytab, not with the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -121,13 +121,14 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables that should override OAuth options in the properties file. If the login
-// settings are complete without them, it warns about each variable and returns nil. Strimzi's client always applies such
-// variables, but coordsvc doesn't let them break a working login.
+// variablesFor returns the environment variables to use for an OAuth login that lacks a required part, such as the client
+// secret. Strimzi's client always lets variables override the properties file, but that could break a working login. So if
+// no part is missing, variablesFor only warns about each variable, and returns nil.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
 		return slices.ContainsFunc(paths, func(path string) bool {
+			// A part of the login can come from the properties file, from coordsvc's own settings, or from a named cluster.
 			return file.Value(path) != "" || given[path] != nil ||
 				slices.ContainsFunc(clusters, func(c namedCluster) bool { return c.sets(path) && !c.sets(propertiesFile) })
 		})

@@ -30,8 +30,7 @@ func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...an
 	switch {
 	case !l.isNonDefault(path):
 	case l.origins[path].Source == SourceProperties || l.inherits(path):
-		// The value comes from a Kafka client file, or from the kafka section that named clusters share. Such a value is often
-		// meant for another client or cluster, so drop it silently.
+		// The value may be meant for another client or cluster, so reset it without reporting a mistake.
 		l.mustReset(path)
 	default:
 		broken(path, format, args...)

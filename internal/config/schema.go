@@ -15,9 +15,9 @@ import (
 // check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json: [JSONSchema] plus the settings of the command-line client. The
-// Helm chart must use JSONSchema instead, because the client's settings can hide a mistake. For example, if
-// auth.token-file is not indented, it passes as the client's top-level token-file.
+// FileSchema returns the text of docs/coordsvc.schema.json, which covers the settings of both the service and the
+// command-line client. The Helm chart must use [JSONSchema], which covers only the service. With FileSchema, a token-file
+// that the user forgot to indent under auth would be accepted as the client's setting of that name.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

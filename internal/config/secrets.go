@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // typo can turn a secret into a key. For example, password=SECRET is parsed as one key. In {password: abc,xyz}, the comma
 // makes xyz a key without a value.
 //
-// An error about a misspelled setting should still show the key. So mayBeSecret normally returns false for a key that
-// resembles a known key, or that looks like a name, such as dial-timeout.
+// A merely misspelled key, such as dial-timout, should appear in the error so that the user can fix it. So mayBeSecret
+// considers whether the key is close to a known setting, and whether it reads like words instead of a password.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -63,8 +63,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
 	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
-		// A key without a value may really be the tail of a password. So show it only if it resembles a known key and also
-		// looks like a name.
+		// A YAML key without a value may be the end of a password, like xyz in {password: abc,xyz}. So treat the key as a
+		// secret if it is unlike every known setting, or if it does not read like words.
 		return !known || !redact.IsName(key)
 	}
 	return !known && !redact.IsName(key)
@@ -102,8 +102,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // A user may paste a secret where a file path belongs. If no such file exists and the value may be a secret, hideSecret
 // overwrites the setting with redacted text that errors can safely show.
 //
-// A user may also indent a line such as "password: hunter2" too far. YAML can then treat that line as part of the unquoted
-// value above it. So hideSecret makes [Loaded.Entries] show only the first line of an unquoted value.
+// A user may indent a line such as "password: hunter2" too far, so that YAML appends it to the unquoted value above.
+// [Loaded.Entries] would then reveal the password, so hideSecret makes it show only the value's first line.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

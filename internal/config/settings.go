@@ -67,13 +67,14 @@ type KafkaSASL struct {
 	Kerberos     KafkaKerberos
 }
 
-// KafkaKerberos holds the settings of the GSSAPI mechanism. Most empty fields fall back to the Kerberos defaults. An empty
-// KeytabFile does so only if UseDefaultKeytab is set.
+// KafkaKerberos holds the settings for logging in to brokers with Kerberos (the SASL mechanism GSSAPI). Most empty fields
+// fall back to the Kerberos defaults.
 type KafkaKerberos struct {
-	ServiceName      string
-	DomainName       string
-	Principal        string
-	KeytabFile       string
+	ServiceName string
+	DomainName  string
+	Principal   string
+	KeytabFile  string
+	// UseDefaultKeytab makes coordsvc use the system's default keytab if KeytabFile is empty.
 	UseDefaultKeytab bool
 	TicketCacheFile  string
 	UseTicketCache   bool

@@ -12,12 +12,13 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the services and brokers that are configured, but that the command doesn't use. For example,
-// --server overrides the brokers in the settings file. The command is assumed to use t.Server if that is set, and the
-// top-level kafka.brokers otherwise.
+// OverriddenTargets helps to detect that a command is connected to the wrong cluster. It returns the services and brokers
+// that the settings name besides the command's own target. For example, with --server, the result includes the brokers in
+// the settings file.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings
+		// If no server is set, treat the top-level kafka.brokers as the command's own target.
 		isInForce := t.Server.Value == "" && v.origin == l.Origin(brokersSetting)
 		if !isInForce && find(l.table, brokersSetting).assign(&parsed, v.value) == nil {
 			targets = appendBrokers(targets, parsed.Kafka.Brokers, v.origin)

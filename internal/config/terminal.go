@@ -68,9 +68,9 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// listens is true if the configuration is for the service, which ignores these settings. keepTerminal then warns about
-// those that look like a mistake. For example, a user who forgets to indent token-file under "auth" would otherwise not
-// notice that the service has no authentication.
+// If the settings are loaded for the service (listens is true), keepTerminal also warns about likely mistakes. For
+// example, a user may forget to indent token-file under "auth", which turns it into a setting of the client. The service
+// would ignore that setting and run without authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]

@@ -15,9 +15,8 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// firstLine holds the first line of an unquoted YAML value that spans several lines. It is "" for any other value. If
-	// the user indents a line with a secret too far, YAML takes that line for part of the value above. hideSecret and
-	// withoutSecret use firstLine to keep such a secret out of the output.
+	// If a user indents a line such as "password: hunter2" too far, YAML appends it to the unquoted value above. So only the
+	// first line of an unquoted multi-line value is safe to show. firstLine holds that line, and is "" for any other value.
 	firstLine string
 }
 
