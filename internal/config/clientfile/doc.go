@@ -6,9 +6,10 @@
 // The package ignores configs that a lookup doesn't need, but an unsupported kind of login is an error. It warns about
 // ignored TLS and login configs that may matter (unused.go), and about values that look like mistakes (doubts.go).
 //
-// A properties file can contain secrets and certificates inline. Read keeps them out of the settings, so that coordsvc can
-// reload them without a restart. A setting such as kafka.sasl.password-file then points to the properties file itself, and
-// File.Text extracts the password. Reloading doesn't work for a pipe, which can be read only once.
+// A properties file can contain secrets and certificates inline, and coordsvc should pick up changes to them without a
+// restart. So the function Read returns the file's path in place of each such value, for example in the setting
+// kafka.sasl.password-file. File.Text later extracts the value from the file. Reloading doesn't work for a pipe, which can
+// be read only once.
 //
 // # Terms
 //

@@ -92,17 +92,15 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline fills the coordsvc setting at path from a client config whose value is itself a secret or a certificate. It
-// saves that value for [File.Text]. The remaining arguments are alternative names for the config, and the result reports
-// whether one of them was found.
+// setInline is like setValue, but for a client config that holds a secret or a certificate itself, instead of a file name.
+// The coordsvc setting gets the path of the properties file, and [File.Text] returns the actual value.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
 		t.file.texts[path] = e.value
 
-		// The value is inline, but a setting such as kafka.sasl.password-file expects a file name. So point the setting at the
-		// properties file itself. coordsvc recognizes this case, and reloads only the inline value from that file (see
-		// [File.Text]).
+		// A setting such as kafka.sasl.password-file must name the file that holds the secret. Here that is the properties
+		// file, from which coordsvc can later reload the secret (see [File.Text]).
 		t.set(path, t.path, e)
 	}
 	return ok

@@ -44,10 +44,10 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Skip a variable that only repeats the file's value. An empty endpoint identification algorithm is never skipped,
-		// because it turns off the host name check.
+		// A variable that repeats the file's value changes nothing, so leave it out of the result. An empty value for the
+		// ".algorithm" option is an exception. It compares equal to an unset option, but turns off the TLS host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
-			// If the file doesn't set the option, also skip a variable whose value matches coordsvc's default behavior.
+			// For an option that the file doesn't set, a variable counts only if it differs from what coordsvc does by default.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
 		}
@@ -55,12 +55,13 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables overrides the login module's options with environment variables. It does nothing unless the file uses
-// Strimzi's callback handler. The original options are saved, because [File.Variables] compares the environment with them.
+// useVariables lets environment variables override the OAuth options in the properties file, as Strimzi's OAuth library
+// does. It applies only to a file that uses Strimzi's callback handler.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return
 	}
+	// Save the options as the file has them, so that [File.Variables] can tell which variables would change one.
 	t.file.overridable = make(map[string]string)
 	for _, name := range slices.Concat(strimziOptions, t.withPrefix(option(strimziExtension))) {
 		name = strings.TrimPrefix(name, optionPrefix)

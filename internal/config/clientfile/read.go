@@ -32,9 +32,8 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable holds the properties file's values for Strimzi's OAuth options, with "" for an option that is not set.
-	// Environment variables can override these options. [File.Variables] uses the map to skip variables that only repeat the
-	// file's value.
+	// overridable maps each Strimzi OAuth option to its value in the properties file, or to "" if it is not set.
+	// [File.Variables] compares the environment with this map, to find the variables that would change the login.
 	overridable map[string]string
 }
 
@@ -70,9 +69,9 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Read translates a Kafka client's properties file to coordsvc's settings, and also returns the mistakes in the file. To
-// let environment variables override the options of the login module, call Read twice: get the variables from the first
-// result with [File.Variables], and pass them to the second call.
+// Read translates a Kafka client's properties file to coordsvc's settings, and also returns the mistakes in the file.
+// Environment variables can override the file's OAuth login, but which ones apply depends on the file. So first call Read
+// without any, then let [File.Variables] pick them from the environment, and pass them to a second call.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {

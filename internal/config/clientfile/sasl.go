@@ -72,12 +72,12 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame chooses where to read a user name or password from, in a file that has sasl.jaas.config. first is the Java name
-// of the config, and second is its librdkafka name. The result, for [translator.find], includes second only if both
-// configs have the same value.
+// orSame returns the config names under which to look for a user name or password. A file can give that value twice, for
+// Java in sasl.jaas.config (the first argument) and for librdkafka (the second). The Java config wins.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
-		// Both configs have the same value. Return both names, so that the librdkafka config gets no warning for being unused.
+		// The librdkafka config only repeats the Java config. Return its name too, so that it counts as used and the user
+		// isn't warned that coordsvc ignores it.
 		return []string{first, second}
 	}
 
@@ -121,11 +121,11 @@ func (t *translator) addOptions(found *login, line int) {
 	}
 }
 
-// refuseClasses records a mistake for each of the named configs that is set to a custom class, because coordsvc can't run
-// Java code. allowedClasses are the ones that coordsvc implements itself. They match as suffixes, to allow an extra
-// package prefix.
+// refuseClasses records a mistake if one of the given configs names a Java class that is not in allowedClasses. coordsvc
+// can't run Java code, so it supports only the classes whose behavior it implements itself.
 func (t *translator) refuseClasses(allowedClasses []string, configNames ...string) {
 	for _, name := range configNames {
+		// Compare only the end of the class name, because some programs shade the Kafka client into their own package.
 		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowedClasses) {
 			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 		}
