@@ -87,7 +87,7 @@ type evenShare struct {
 // Kafka assigns keys to partitions by hash, so small differences between brokers are just chance. These thresholds keep
 // the page from reporting them as an imbalance.
 const (
-	// minEvenShare is the lowest average number of keys per broker for which the bar chart shows a marker at the average.
+	// The bar chart marks the average number of keys per broker only if that average is at least minEvenShare.
 	minEvenShare = 10
 	// minExcess is how many groups above the average a broker must have before the page may call its load uneven.
 	minExcess = 20

@@ -18,9 +18,9 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices says how to report unhealthy partitions, by the value of KeyPartition.health. The text in each row is
-// appended to words such as "The keys in 3 partitions". Missing leaders and failing commits have no row, because
-// [brokerTable.problems] builds their notices separately.
+// healthNotices holds the wording and color of the notices about unhealthy partitions. For example, the row for LOADING
+// produces "The keys in 3 partitions are still loading" as a warning. [brokerTable.problems] words the notices about
+// missing leaders and failing commits itself.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -128,7 +128,8 @@ func cutOffBrokers(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
 
 const checkProcess = "Check the broker's process and its log."
 
-// stateSince returns "Broker 2 has been down since 12:00:00 UTC.", or "Broker 2 is down." if the time is not known.
+// stateSince describes the broker's state, as in "Broker 2 is down." For a broker that is down or suspect, it adds the
+// time if that is known: "Broker 2 has been down since 12:00:00 UTC".
 func (r *brokerRow) stateSince() string {
 	state := strings.ToLower(r.State.Text)
 	failing := r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN || r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT
@@ -174,9 +175,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that the page warns against stopping until the failed brokers are back. For example, if a
-// partition has replicas 1 and 2, and broker 1 has failed, the partition depends on broker 2. The result includes only
-// brokers that ListPartitions reports as NOT_SAFE to stop.
+// mustStayUp returns the brokers that are not safe to stop and that share a partition with a failed broker. For example,
+// if a partition has replicas 1 and 2, and broker 1 is down, the partition now depends on broker 2.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -146,9 +146,9 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess writes the page's message for a lookup that the access policy has denied, and suggests a policy rule that
-// would allow the lookup. The user asked for allKeys, of which n were denied. namedKeys holds the denied keys that the
-// error lists, which may be fewer than n.
+// requestAccess tells the user that the access policy has denied a lookup, and suggests a policy rule that would allow the
+// lookup. The parameter allKeys holds the requested keys, and n is the number of denied keys. The API's error may name
+// only some of the denied keys, and namedKeys holds those.
 func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
 	if n == len(allKeys) {

@@ -104,8 +104,8 @@ func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// Don't compare the advice for denied or nonexistent keys. That advice contains the key's name, so each key would end
-		// up in a section of its own.
+		// Keys with different advice go into different sections. But the advice for a denied or nonexistent key contains the
+		// key's name, so ignore the advice here, or each key would get its own section.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

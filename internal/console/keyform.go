@@ -28,13 +28,13 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys fills the form with the keys from the HTTP parameters "keys" and "key", without duplicates. It returns an error
-// if there are more than limit. In a POST, each line is one key. In a GET, each parameter value is one key, even if it has
-// line breaks. The keys also go into p.params[field], so that links to this page include them.
+// readKeys fills the form with the keys that the user has entered, without duplicates. It returns an error if the number
+// of keys exceeds the limit. So that links to this page include the keys, readKeys also stores them in p.params[field].
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
 	keys := slices.Values(given)
+	// In a POST, each line is one key. In a GET, each parameter value is one key, even if it has line breaks.
 	if p.r.Method == http.MethodPost {
 		keys = lines(f.Text)
 	}

@@ -157,9 +157,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Leave out "Page x of y" if either number could be wrong. After a page token, x is unknown, because the token doesn't
-	// count the earlier pages. If the response has Gaps, y can be too high, because the total can include keys that are
-	// hidden from this user.
+	// Leave out "Page x of y" if it could be wrong. A request with a page token starts somewhere in the middle of the list,
+	// so x is unknown. A response with Gaps may hide keys from this user but still count them, so y could be too high.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -71,9 +71,9 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second later than ctx. The service uses the extra second to double-check
-// a result of "safe to stop" or "healthy". Set the API request's timeout to [verdictTimeout], so that the service doesn't
-// spend that second on its other work.
+// withExtraSecond returns a context that ends one second later than ctx. Before the service answers "safe to stop" or
+// "healthy", it double-checks the result, and the extra second is reserved for that check. Callers must also set the
+// request's Timeout field with [verdictTimeout], so that the service ends its other work by the original deadline.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

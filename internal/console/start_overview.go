@@ -13,16 +13,17 @@ import (
 
 // An overview shows a cluster's brokers, its coordinator partitions and some of its groups on the start page.
 type overview struct {
-	// The page shows Brokers as tiles, and Others as a collapsed list. Others is used only in a large cluster, where it
-	// holds the brokers that are up.
+	// A small cluster has all its brokers in Brokers, which the page shows as tiles. In a large cluster, the brokers that
+	// are up go into Others instead, which the page shows as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few such groups. If
-	// there are none, Groups may list a few other groups as examples, and IsSample is then true.
+	// Rebalancing is a sentence such as "3 groups are rebalancing", shown with the list of groups.
 	Rebalancing string
-	Groups      []keyRow
-	IsSample    bool
-	Links       []link
+	// Groups holds the few groups that the page lists. They are rebalancing, unless IsSample is true.
+	Groups []keyRow
+	// IsSample means that no rebalancing group was found, so Groups just shows a few of the cluster's groups.
+	IsSample bool
+	Links    []link
 
 	gaps []*coordsvcv1.Gap
 }
@@ -38,8 +39,8 @@ type brokerTile struct {
 // These limits keep the overview cheap for Kafka, because every visit to the start page builds it.
 const (
 	overviewTimeout = 2 * time.Second
-	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups, because the
-	// brokers would have to go through all their groups a second time, after counting them.
+	// The brokers go through all their groups once to count them for the overview, and again to find those that are
+	// rebalancing. The overview skips the second pass if the cluster has more than maxListedTwice groups.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
 	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list

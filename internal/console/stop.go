@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// Disable the checkbox of a broker that has left. Keep it enabled while the cluster is unreachable, because coordsvc
-		// wouldn't notice the broker coming back.
+		// A broker that has left the cluster gets a disabled checkbox. But while coordsvc can't reach the cluster, the broker
+		// may have returned unnoticed, so the checkbox stays enabled.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})

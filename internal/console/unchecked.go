@@ -76,8 +76,8 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
-	// These two kinds of gap are common even on healthy clusters, and the page shows any real problem behind them elsewhere.
-	// So they get the icon only if an ACL is missing.
+	// Even a healthy cluster often has gaps of these two kinds, so they deserve a warning only if an ACL is missing. If the
+	// cluster does have a problem, another part of the page reports it.
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
 }

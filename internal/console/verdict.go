@@ -81,8 +81,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		// Tell the user what the "ignore" options left out of the check. Only a failed check needs this notice, because the
-		// summary of a passed check already has the information.
+		// Tell the user what the "ignore" options left out. The notice is needed only here, where the verdict is negative,
+		// because the text of a positive verdict already says what was ignored.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
