@@ -1,9 +1,8 @@
 // Package dns resolves host names, and keeps the wait for DNS from counting against other timeouts.
 //
-// If a name server is down, Go's resolver tries the next one only after about five seconds. A shorter
-// timeout for connecting to a broker would expire first, and the error would blame the broker. So
-// [WithTimeout] pauses its timeout during DNS queries, which a [Watch] in the context tracks. The resolver
-// still decides which name servers to ask, and when.
+// If a name server is down, Go's resolver waits about five seconds before it tries the next one. A dial with a
+// three-second timeout would fail during that wait, and the error would blame the broker. So [WithTimeout] provides a
+// timeout that pauses during DNS queries. The resolver still decides which name servers to ask, and when.
 package dns
 
 import (
@@ -78,8 +77,8 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 // that such a name doesn't exist. In Go's error, only an undocumented message distinguishes SERVFAIL from an
 // unreachable name server, so a test checks that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
-	// SERVFAIL can mean "no such host" only for a name without dots. The resolver may have queried a longer name than the
-	// caller gave, such as "_kerberos._tcp.CORP" for an SRV lookup of "CORP", so check both names.
+	// systemd-resolved uses SERVFAIL for "no such host" only if the queried name has no dots. The caller's name is not
+	// always the queried one: an SRV lookup of "CORP" queries "_kerberos._tcp.CORP". So look for dots in failed.Name too.
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".")
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }

@@ -34,8 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith forwards the DNS queries of w to the Watch in ctx, until stop is called. This lets a caller pause its own
-// timeout while shared work, such as a token fetch, is waiting for DNS. The two Watches must be different.
+// ShareWith lets a caller's timeout pause while shared work, such as a token fetch, is waiting for DNS. The shared work
+// has the Watch w, and the caller has a Watch in ctx, which must be a different one. Until stop is called, the caller's
+// Watch also records every wait that w records.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
