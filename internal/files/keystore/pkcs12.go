@@ -91,9 +91,9 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 // only after it has verified the password.
 const severalKeys = "pkcs12: expected exactly one key bag"
 
-// chainOf returns the certificate of a private key, followed by the certificate's issuers. It leaves out the store's other
-// certificates. The TLS client picks a key by looking in each chain for an issuer that the server accepts, so an unrelated
-// certificate could make the client pick the wrong key.
+// chainOf returns the certificate of a private key, followed by the certificate's issuers. The chain must not include the
+// store's other certificates, because the TLS client picks the first key whose chain has an issuer that the server
+// accepts. An unrelated certificate could make the wrong key look acceptable.
 func chainOf(key any, certificates []*x509.Certificate) []*x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
