@@ -96,9 +96,9 @@ func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bo
 	})
 }
 
-// whyIncomplete returns an error if a certificate could be revoked without appearing in this CRL, although the CRL applies
-// to it. For example, a delta CRL lists only recent changes. The error's text has no subject, because the caller puts "the
-// certificate revocation list" in front.
+// whyIncomplete returns an error if this CRL may omit a revoked certificate that it applies to. For example, a delta CRL
+// lists only recent changes. The error's text, such as "is a delta CRL", continues a sentence that begins with "the
+// certificate revocation list".
 func (l crl) whyIncomplete() error {
 	const advice = "; add the complete list of this CA"
 	if l.scope.OnlyReasons.FullBytes != nil {

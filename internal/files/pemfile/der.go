@@ -7,15 +7,16 @@ import (
 	"math/big"
 )
 
-// isDER reports whether content is binary (DER) rather than PEM text. DER begins with the ASN.1 sequence tag 0x30, but so
-// does a text that begins with the digit 0. So isDER also requires that the second byte (the length) is not ASCII, or
-// that the sequence fills the whole file.
+// isDER reports whether content is binary (DER) rather than PEM text. DER begins with the byte 0x30, but that is also the
+// character "0", so the first byte alone doesn't decide.
 func isDER(content []byte) bool {
 	if len(content) < 2 || content[0] != 0x30 {
 		return false
 	}
 	var sequence asn1.RawValue
 	rest, err := asn1.Unmarshal(content, &sequence)
+	// In DER of a typical size, the second byte is above 0x80, and so is not ASCII. Very short DER looks more like text, so
+	// it counts only if the whole file parses as one ASN.1 sequence.
 	return content[1] > 0x80 || err == nil && len(rest) == 0
 }
 
