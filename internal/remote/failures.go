@@ -56,9 +56,9 @@ func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// settingsFailure returns the error for a failure that suggests a wrong setting, such as a wrong URL. The error is
-// retriable only if the service has responded before. In that case the settings are probably right, and a proxy is
-// answering while the service is down.
+// settingsFailure returns the error for a failure that suggests a wrong setting, such as a wrong URL or CA file. The error
+// is retriable only if coordsvc has responded to this client before. In that case the settings are probably right, and a
+// proxy may just be answering while coordsvc is down.
 func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
 }

@@ -56,13 +56,14 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
 }
 
-// ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the timeout.
-// If the list has a broker with a node id, ListBrokers leaves out the bootstrap addresses that the service hasn't tried
-// yet, because they add no information.
+// ListBrokers returns the brokers. A newly started service may not have tried to connect to them yet, so ListBrokers polls
+// until no listed broker is in the state UNTRIED, or until the timeout.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
 	return getSettled(ctx, c, brokersPath, req, func(list *coordsvcv1.ListBrokersResponse) bool {
+		// Once the service knows a broker by its node id, an untried bootstrap address adds no information. So remove such
+		// addresses instead of waiting for them.
 		if slices.ContainsFunc(list.GetBrokers(), named) {
 			list.Brokers = slices.DeleteFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return untried(b) && !named(b) })
 		}
