@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor scales the memory estimate for console pages, whose HTML contains several escaped copies of each key. An API
-// call reserves memoryPerByte for each byte of its request, and a page reserves pageFactor times as much. The size limit
-// for a page's request body is the API's limit divided by pageFactor.
+// pageFactor is how many times more memory a console page reserves per request byte than an API call does. A page needs
+// more, because its HTML contains several escaped copies of each key. To make up for that, a page's request body may be
+// only a quarter as large as an API call's.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

@@ -20,17 +20,17 @@
 // # Terms
 //
 //   - A step is one interceptor in the chain.
-//   - A reservation is the memory set aside for one call, based on an estimate. It counts against MaxMemory.
-//   - A permit is what a call gets when the server admits it. It counts against MaxCallsInFlight, and holds the
-//     call's reservation.
-//   - An inspection is an expensive call: a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup
-//     with explanations.
+//   - A reservation is the memory that the server sets aside for one call, based on an estimate. All reservations
+//     together must fit into MaxMemory.
+//   - A permit stands for one admitted call, and holds that call's reservation. At most MaxCallsInFlight permits exist
+//     at a time.
+//   - An inspection is an expensive call: ListKeys, ListPartitions, OkToStop, IsWhole, or a lookup with explanations.
 //   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, with a
 //     MaxCallsInFlight of 100, the share for inspections is 25 calls.
 //   - A slot is room in a share for one inspection, whether running or waiting. An inspection needs a slot in each
 //     share that applies to it, such as its cluster's and the whole server's.
-//   - A turn is permission to start running. An inspection that has its slots may still have to queue for its turn
-//     (turns.go).
+//   - A turn is permission to start running. An inspection may have to wait for its turn in a queue, until others have
+//     finished (turns.go).
 //
 // # Adding an RPC
 //

@@ -97,8 +97,8 @@ const requestIDHeader = "x-request-id"
 
 // requestID returns the interceptor that takes the caller's request id, or creates one, and sends it back in the response.
 //
-// gRPC clients don't retry a failed call once they have received response headers (gRFC A6). So a unary call that fails
-// returns the id only in its trailers. A successful one returns the id in both headers and trailers.
+// The request id goes into the response's trailers. A unary call also gets the id in its headers, but only if the call
+// succeeds. Sending headers with a failure would keep gRPC clients from retrying the call (gRFC A6).
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
 		var offered string

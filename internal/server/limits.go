@@ -81,9 +81,9 @@ const (
 // grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection
 // streams, because the server reads unary requests itself (receive.go).
 //
-// The flow control windows have a fixed size. With dynamic windows, a client could send up to 16 MiB per stream before the
-// server reads any of it. A fixed size doesn't slow down long messages, because grpc-go enlarges the window for a message
-// that the server has begun to read.
+// Automatic sizing of the flow control windows is off, because it would let a client send up to 16 MiB per stream before
+// the server reads anything. Long messages are still fast: once the server starts to read a message, grpc-go lets the
+// client send the whole message.
 //
 // Connections have a maximum age, so that clients behind a load balancer find new instances. At that age, the calls in
 // flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls in a row with the same permit. The previous call has finished, so it must
-			// no longer count against limits such as the per-cluster ones.
+			// A console page makes several API calls in a row, and reuses one permit for all of them. The page's previous call
+			// may still be counted against its cluster's limits, although it has finished, so stop counting that call.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -19,12 +19,13 @@ const (
 	memoryPerKey  = 512
 )
 
-// These constants estimate the additional memory, in bytes, of an inspection: a list, a check such as OkToStop, or a
-// lookup with explanations. They cover both the result and its JSON. An explanation quotes its key, so each byte of the
-// key counts several times. TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
+// These constants estimate how many bytes an expensive call, such as ListKeys or OkToStop, needs for its result and the
+// result's JSON. The memory for the request is counted separately.
+// TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
 const (
-	memoryPerInspection    = 2 << 20
-	memoryPerExplainedKey  = 2560
+	memoryPerInspection   = 2 << 20
+	memoryPerExplainedKey = 2560
+	// The text of an explanation repeats the key, so each byte of the key is stored several times.
 	memoryPerExplainedByte = 8
 	memoryPerListedKey     = 512
 	memoryPerPage          = 1 << 20 // for the names in a page of ListKeys; replaces memoryPerInspection
@@ -69,8 +70,8 @@ func chooseMemory(processLimit, largestCall int64) int64 {
 		return max(defaultMemory, minMemory(largestCall))
 	}
 
-	// Leave the other half for Kafka's responses (service.LimitResponses). The garbage collector needs no extra room,
-	// because each call's estimate includes the garbage that the call creates.
+	// Calls get half of the process's memory, and Kafka's responses get the other half (service.LimitResponses). Nothing is
+	// set aside for garbage, because the memory that a call reserves already includes the call's garbage.
 	return max(processLimit/2, minMemory(largestCall))
 }
 

@@ -64,9 +64,9 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth returns a copy of a service description, whose handlers run the interceptors without first reading the
-// request. The admission interceptor reads the request later, after authentication. Otherwise unauthenticated clients
-// could make us decode millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
+// readAfterAuth keeps the server from decoding the requests of unauthenticated clients. Decoding is costly: a request can
+// hold millions of empty keys, each of which takes 2 bytes on the wire but 16 in memory. gRPC decodes a request before any
+// interceptor runs, so readAfterAuth returns a copy of the service that leaves the decoding to [admission].
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",

@@ -57,7 +57,7 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 // written. Otherwise, a client that keeps retrying could fill the limit on calls in flight with refused calls, and lock
 // out other clients.
 func (c *restCall) releasePermitEarly() {
-	// Don't release early for a console page, which may make more API calls under the same permit.
+	// A console page keeps its permit, because it may need that permit for further API calls.
 	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil

@@ -133,10 +133,10 @@ func sharing(s *shares) step {
 	}
 }
 
-// admitLookup refuses a lookup if the other lookups for its cluster already hold about half of the available memory. That
-// leaves room for the other clusters, so the limit applies only if there are several. service.Clusters has a similar rule
-// for the number of calls in flight.
+// admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. It returns an error if
+// the cluster has used up its share. service.Clusters has a similar rule for the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
+	// A single cluster has no other clusters to leave room for.
 	if !s.several {
 		return nil
 	}
@@ -153,8 +153,8 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. Package
-// service computes the call's timeout by the same rules, but also leaves a safety margin before the deadline.
+// timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. It repeats
+// the timeout rules of package service, except for the safety margin that package service leaves before a deadline.
 func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {
