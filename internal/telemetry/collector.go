@@ -26,9 +26,9 @@ type Sources struct {
 // Collect registers the metrics whose values each scrape reads from s.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
-// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
-// lowest ids get one, and the rest are added up under the label value "other". The metric for failed disks has no such
-// sum: it names each broker with a failed disk, even beyond the limit.
+// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. Beyond the limit, the
+// brokers with the highest ids are added up under the label value "other". The limit doesn't apply to the metric for
+// failed disks.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
@@ -197,6 +197,7 @@ func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 		reachable += oneIf(ok)
 	}
 
-	// If no known broker is reachable, the pool depends on the bootstrap addresses, so count those that work.
+	// If no known broker is reachable, the pool depends on the bootstrap addresses. Each working address then counts as a
+	// reachable broker.
 	return cmp.Or(reachable, workingAddresses), len(isReachable) - reachable
 }

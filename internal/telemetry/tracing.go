@@ -174,9 +174,8 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 	return ctx, CallSpan{span}
 }
 
-// These attribute names are obsolete in OpenTelemetry, but dashboards still search for them. So spans carry them in
-// addition to their replacements. rpc.method is not listed, because it kept its name; only its value changed, to include
-// the service.
+// OpenTelemetry has replaced these attribute names, but dashboards still search for them. So spans carry both the old and
+// the new names.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"

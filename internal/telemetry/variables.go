@@ -19,7 +19,7 @@ var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_TRACES_EXPORTER", onOrOff},
 	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
 	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
-	// The next two variables are not ignored entirely: the exporter library honors the value http/json.
+	// coordsvc doesn't use the next two variables, but the exporter library does obey them if their value is http/json.
 	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
