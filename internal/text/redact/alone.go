@@ -58,8 +58,9 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// A value that clearly looks like a path is shown even if it doesn't exist, though it still goes through [Text]. Such a
-// value has a known extension (ca.pem), or is a directory followed by ordinary file names (/etc/kafka/token).
+// Path makes an exception for a missing file whose name is clearly a path, such as ca.pem or /etc/kafka/token. It
+// recognizes these by a known extension, or by a directory followed by ordinary file names. Such a path is only filtered
+// through [Text].
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
@@ -86,9 +87,9 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, for a file name that may really be a secret that the user pasted by mistake. With a
-// directory in front, the secret could look like an ordinary path, and [Path] would not redact it. So if a suspicious name
-// matches no file, Join returns the name without the directory.
+// Join is like filepath.Join, but doesn't disguise a secret that the user has pasted in place of a file name. With a
+// directory in front, the secret could pass for an ordinary path and be shown. So Join leaves out the directory if the
+// file doesn't exist and [Path] would redact the name alone.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
