@@ -53,11 +53,12 @@ func Flag(name, value string) []string {
 	return []string{name, value}
 }
 
-// escape returns word in $'…' form, with octal escapes. It escapes a single quote in octal too, so that a shell without
-// this syntax still reads one word. It also escapes "!", which triggers history expansion in old shells.
+// escape returns word in $'…' form, with octal escapes.
 func escape(word string) string {
 	var text strings.Builder
 	for _, b := range []byte(word) {
+		// Write a single quote in octal too, because a shell without $'…' would take \' for the end of the quoted text. Escape
+		// "!", because it triggers history expansion in old shells.
 		if b < ' ' || b > '~' || b == '\'' || b == '\\' || b == '!' {
 			fmt.Fprintf(&text, `\%03o`, b)
 		} else {
