@@ -154,6 +154,6 @@ func (c *codec) isNull(field string, size int, p *bool) bool {
 	return *p
 }
 
-// skipNull consumes the next array if it is null, and reports whether it did. When encoding, it does nothing and returns
-// false. Use it for an array that we accept as null, but never write as null.
+// skipNull lets a decoder tolerate null in place of an array. If the input has a null array at this point, skipNull skips
+// it and returns true. When encoding, skipNull does nothing and returns false.
 func (c *codec) skipNull(field string, size int) bool { return c.isNull(field, size, new(bool)) }

@@ -34,8 +34,8 @@ func (c *codec) optionalString(field string, p **string) {
 	}
 }
 
-// omittedString checks the length of s without writing it. Call it for a field that is left out, usually because the
-// version lacks it, so that an overlong string is an error in every version.
+// omittedString validates a string field that the encoder doesn't write, such as Rack in Metadata v0. As a result, a
+// string that is too long for the protocol fails to encode in every version, even one without the field.
 func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
 
 func (c *codec) strings(field string, p *[]string) {

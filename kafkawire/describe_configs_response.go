@@ -44,9 +44,9 @@ type DescribedConfigs struct {
 type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
-	// Inherited reports that the value comes from the responding broker's config, a cluster-wide default or Kafka's built-in
-	// default, instead of from the topic. In v0, Inherited can be false even for such a value. That version has only the
-	// wire field IsDefault, which Kafka 1.1 and later set only for built-in defaults.
+	// Inherited reports that the topic doesn't set this config itself. The value then comes from the responding broker's
+	// config, a cluster-wide default or Kafka's built-in default. In v0, Inherited is the wire field IsDefault, which Kafka
+	// 1.1 and later set only for built-in defaults.
 	Inherited bool
 }
 

@@ -109,8 +109,8 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// Nodes is sent only from v2 on. But the encoder validates it in every version, so that an overlong string
-	// is always an error.
+	// Nodes is written only from v2 on, but the encoder's validation pass covers it in every version. That way, a node whose
+	// host name is too long fails to encode, whichever version is used.
 	if c.version >= 2 || c.checking() {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}

@@ -52,8 +52,8 @@ package kafkawire
 // array is encoded as a uvarint with the value length+1.
 //
 // Most messages have a method named fields, which both encodes and decodes the body. It calls the codec once for each
-// field (see codec.go and the other codec_*.go files). The headers and FindCoordinator are encoded and decoded by hand,
-// because the codec would slow down every lookup. So for FindCoordinator, make the changes of steps 2.3 to 2.5 below in
+// field (see codec.go and the other codec_*.go files). The codec would slow down every lookup, so the headers and
+// FindCoordinator are encoded and decoded by hand. For FindCoordinator, make the changes of steps 2.3 to 2.5 below in
 // check(), Encode() and Decode().
 //
 // To add a version of a message:

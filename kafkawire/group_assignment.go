@@ -20,16 +20,16 @@ type GroupAssignment struct {
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
 	// ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. A test broker
-	// can set it to simulate such a group. Encode then subscribes the first member to the first topic, and the other members
-	// to the remaining topics.
+	// SubscriptionsDiffer means that the members of a classic group don't all subscribe to the same topics. Decode detects
+	// this case, and Encode simulates it: the first member subscribes to the first topic, and the other members to the
+	// remaining topics.
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned lists, by topic name, the partitions that are assigned to members who subscribe to that topic. Each list is
-	// sorted and has no duplicates. Decode fills Owned only for a classic group, with an entry for each subscribed topic in
-	// Topics. Encode ignores Owned, and assigns consecutive partition numbers.
+	// Owned maps a topic's name to the partitions that the topic's subscribers own, sorted and without duplicates. Decode
+	// fills it only for a classic group, with an entry for each topic in Topics that has a subscriber. Encode ignores Owned,
+	// and makes up consecutive partition numbers for the members.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -63,8 +63,8 @@ const EpochLeft = -2
 // A GroupTopic is a topic of a [GroupAssignment].
 type GroupTopic struct {
 	Name string
-	// Partitions is one more than the highest partition number in any member's current or target assignment. It is 0 in a
-	// streams group.
+	// Partitions is how many partitions the topic must at least have, judging by the members' current and target
+	// assignments. For example, it is 8 if the highest assigned partition is number 7. It is 0 in a streams group.
 	Partitions int32
 }
 
@@ -109,8 +109,8 @@ func (s *assignmentSums) startMember(i int) {
 		return
 	}
 
-	// The group that is being encoded has no entry in s.Members for this member. Clear the summary, so that the member is
-	// written without a subscription or partitions.
+	// A test broker can encode a group whose Assignment doesn't cover this member. Clear the assignment data, so that the
+	// member is written without a subscription or partitions.
 	s.GroupAssignment = GroupAssignment{}
 	s.member = MemberAssignment{}
 }
@@ -158,8 +158,8 @@ func (s *assignmentSums) internalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the name of the group's first topic, or "". When a test broker encodes a group, the [GroupAssignment]
-// says how many partitions each member has, but not of which topics. So Encode uses the first topic for all of them.
+// firstTopic returns the name of the group's first topic, or "". Encode must name a topic for each assigned partition, but
+// a [GroupAssignment] only counts each member's partitions. So Encode puts all partitions into the first topic.
 func (s *assignmentSums) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
@@ -231,9 +231,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition indexes. When decoding, it adds the array's
-// length to *count. When encoding, *count is the length of the array to write. It returns the highest index
-// plus one, or 0 if the array is empty.
+// countPartitions encodes or decodes an array of partition numbers. A decoder adds the array's length to
+// *count, and an encoder writes *count numbers. The result is the highest number plus one: 8 for the array
+// [2, 7], and 0 for an empty array.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {

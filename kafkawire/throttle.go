@@ -9,8 +9,9 @@ type ThrottledResponse interface {
 	Throttle(v Version) (millis int32)
 }
 
-// throttleFrom returns millis if v >= first, and otherwise 0. The argument "first" is the API's earliest version in which
-// the broker responds at once and throttles afterward (KIP-219).
+// throttleFrom returns how long the client still has to wait, given the throttle time in a response. Before KIP-219, a
+// broker delayed the response itself, so no wait remains and the result is 0. The first argument is the version in which
+// the API adopted KIP-219.
 func (v Version) throttleFrom(first Version, millis int32) int32 {
 	if v < first {
 		return 0
