@@ -140,8 +140,8 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence returns how long the broker has been unresponsive. This is the longest that a request or a dial has waited since
-// the broker's last response. Unlike [activity.silentFor], it includes requests that have already timed out or failed.
+// silence returns how long the broker has left a request or a dial unanswered. A request that has timed out or failed
+// still counts, until the broker responds again.
 func (a *activity) silence(now int64) time.Duration {
 	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
 }

@@ -36,13 +36,13 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each broker, and returns when all calls have finished. The calls are part of the [check]
-// k, which other goroutines may be waiting for. If the calls take too long (see checkTimeout), forEach lets those
-// goroutines continue, so that one slow broker doesn't hold them up.
+// forEach calls f concurrently for each broker, and waits for all the calls to finish. One slow broker must not hold up
+// the goroutines that are waiting on k.done. So a timer closes that channel early if the calls take too long (see
+// checkTimeout).
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		// Give the checks more time if an ACL keeps the pool from reading the brokers' ids. The pool then infers the ids
-		// indirectly, which can include a wait of settlePause (see identifyBy).
+		// If an ACL denies access to broker configs, the pool uses a slower method to find out which broker is behind an
+		// address. That method can sleep for settlePause (see identifyBy), so extend the timeout.
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -68,8 +68,8 @@ func (k *check) wait(ctx context.Context) {
 
 // CheckBootstrap checks whether the bootstrap addresses belong to different clusters, and [Cluster.AddressProblems] shows
 // the result. It returns early if ctx ends, and immediately if there is only one address. The check has two steps:
-//   - It tries each address once. After the first response, it waits about half a second for the other addresses, or
-//     longer if the link is slow or an ACL hides the brokers' ids. Later calls don't repeat this wait.
+//   - It asks each address for its cluster id. Once one address has responded, the others get about half a second. A slow
+//     link or [Cluster.IDsDenied] extends the limit. Later calls don't repeat this wait.
 //   - It calls [Cluster.CheckBrokerLists], which may take a few seconds.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
@@ -129,8 +129,7 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// The pool needs each bootstrap address's cluster id to detect that the addresses belong to different clusters. So the
-// first response from a bootstrap address is recorded even if it comes from another cluster.
+// The pool compares the recorded cluster ids to detect bootstrap addresses that belong to different clusters.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -139,8 +138,9 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
 
-	// Ignore a response from another cluster, unless it is the first response from a bootstrap address. Ignoring it is safe,
-	// because [identity.verify] rejects the connection, and visits.go reports a bootstrap address that has changed clusters.
+	// A bootstrap address may belong to another cluster. Record its first response anyway, so that the pool can report the
+	// mistake. All other responses from foreign clusters are safe to ignore, because [identity.verify] rejects their
+	// connections. If a bootstrap address changes clusters later, the regular checks in visits.go report the change.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
@@ -176,8 +176,8 @@ func (c *Cluster) recheckBootstrap() {
 		b.clusterChecked = false
 		b.visits = visits{}
 
-		// If the bootstrap addresses lead to different clusters, keep their cluster ids, so that the pool goes on reporting
-		// that problem.
+		// Forget the cluster id only if the bootstrap addresses agreed on it. If their ids differ, the pool needs those ids to
+		// go on reporting the conflict.
 		if !mixed {
 			b.clusterID = ""
 		}

@@ -19,8 +19,8 @@ import (
 // first hint is that two bootstrap addresses return broker lists with no address in common. But two listeners of one
 // cluster also return such lists, so the pool then compares broker configs and topics.
 //
-// The detection has two blind spots. Two clusters can look like one if their broker lists have an address in common. A
-// cluster and its clone have the same topics, so telling them apart can require permission to read the broker configs.
+// The pool can mistake two clusters for one in two cases. The first is that their broker lists have an address in common.
+// The second is that one cluster is a clone of the other, with the same topics, and an ACL hides the broker configs.
 
 const (
 	// compareAgainAfter is how long the pool waits to repeat a [comparison] that failed, or that found several clusters. If
@@ -50,10 +50,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists finds out whether bootstrap addresses that list no broker in common lead to different clusters.
-// [Cluster.AddressProblems] shows the result. CheckBrokerLists starts the comparison if necessary, and waits only for its
-// first run; the pool repeats it in the background. If there is nothing to compare, it returns immediately.
-// [Cluster.CheckBootstrap] calls this method as its last step.
+// CheckBrokerLists detects bootstrap addresses that lead to different clusters even though the cluster ids are equal or
+// missing. If two addresses return broker lists that don't overlap, it compares the brokers behind those addresses.
+// Otherwise it returns immediately. It waits only for the first comparison, which the pool later repeats in the
+// background. [Cluster.AddressProblems] shows the result. [Cluster.CheckBootstrap] calls this method as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -61,9 +61,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background [comparison] of the bootstrap addresses if one is due. It returns the check that
-// callers should wait for, or nil if there is none. Callers need not wait for repeats, so that check always belongs to the
-// first comparison of these addresses. The caller holds c.mu.
+// checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. The
+// result lets the caller wait for the first comparison of these addresses, and is nil if there is nothing to
+// wait for. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -131,8 +131,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The comparison found no problem, but may have missed one, because the pool has paused its requests for broker
-		// configs after a failure (see [Cluster.IDsPaused]). Compare again when the pause ends.
+		// The addresses seem to lead to one cluster. But telling two clusters apart can require their broker configs, and the
+		// pool has paused its DescribeConfigs requests after a failure. Compare again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -286,8 +286,8 @@ func (p *profile) advertises(list brokerList) bool {
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
 // example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// First make sure that p's own broker list matches the broker's listeners. If it doesn't, a proxy may be rewriting the
-	// addresses in Metadata, and a mismatch in the other list proves nothing.
+	// A proxy that rewrites the addresses in Metadata can make one cluster look like two. The first condition rules that
+	// out, by checking that p's broker lists itself at an address from its own config.
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
@@ -307,9 +307,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The two broker lists have no address in common. Count that as a difference, unless they may come from two listeners of
-	// one cluster. For that, the lists must share a node id, and both profiles must have a cluster id. Kafka versions too
-	// old for cluster ids can't have two listeners with the same security protocol.
+	// Broker lists with no address in common suggest two clusters, but could also come from two listeners of one cluster.
+	// Two listeners are ruled out if the lists share no node id. They are also ruled out if a cluster id is missing, because
+	// a Kafka version that old allows only one listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

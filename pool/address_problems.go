@@ -166,8 +166,9 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, trust an address's cluster id only while a connection to that address is open. In that mode the
-		// pool keeps the old ids after an outage, although the cluster may have been recreated with a new id.
+		// A cluster can be recreated with a new id during an outage. With discovery off, the pool still remembers the old id
+		// for addresses that it has not reconnected to, so one cluster would look like two. In that mode, count only addresses
+		// with an open connection.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -247,11 +248,13 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 
 	allFail := len(failing) == c.discovered && len(aliases) > 0
 
-	// A broker that has simply crashed has no address problem. So keep an unreachable broker in the list only if it seems to
-	// be running, or if the network seems to be at fault. One sign of a network fault is that all advertised addresses fail
-	// while a bootstrap address works.
+	// A crashed broker is unreachable too, but nothing is wrong with its address. So drop the brokers that may
+	// simply be down.
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
+		// The broker seems to be running if it responds at a bootstrap address, or if Metadata has kept listing it.
 		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
+		// If a bootstrap address works but every advertised address fails, suspect the network rather than a crash. Do the
+		// same if other brokers respond through the address map, and this broker has no entry there.
 		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
 	})
 	if len(failing) == 0 {
@@ -302,11 +305,12 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the alias at which broker b can be reached, or nil if none is known. An alias is a working bootstrap
-// address that no broker advertises, such as a port-forward. If Metadata lists only one broker, aliasOf assumes that any
-// alias reaches that broker. The caller holds c.mu.
+// aliasOf looks for another way to reach b, whose advertised address doesn't work. The candidates in aliases are working
+// bootstrap addresses that no broker advertises, such as port-forwards. It returns the first one that is known to lead to
+// b, or nil. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
+		// If Metadata lists only one broker, assume that every working address leads to it.
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
 			return e
 		}

@@ -22,9 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits before it asks for a broker's id again, after an ACL has denied the request.
-// The wait is long because Kafka logs each denial. It is also the usual interval between checks that the bootstrap
-// addresses lead to one cluster (see [comparison]).
+// askAgainAfter is how long the pool waits before it repeats either of these:
+//   - A request for a broker's id that an ACL has denied. The wait is long because Kafka logs each denial.
+//   - A [comparison] that found that all bootstrap addresses lead to one cluster.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
@@ -73,8 +73,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// The pool uses the connection in b.identified to tell which broker is behind this address. Store cn there, unless the
-	// stored connection leads to the wrong broker. Replacing that connection would hide the problem.
+	// The pool uses one connection, b.identified, to tell which broker is behind this address. While that connection is open
+	// and leads to the wrong broker, don't replace it, or the problem would no longer be reported.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right

@@ -18,9 +18,9 @@ const (
 	// finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as the
 	// coordinator. Broker 1 then looks like broker 2.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how long the pool trusts its inference that a connection leads to the wrong broker (see identifyBy).
-	// The inference may be a mistake, and the pool checks each connection only once. So the connection expires within this
-	// time, and its replacement gets a new check.
+	// inferredFor limits the remaining lifetime of a connection once identifyBy has concluded that it leads to the wrong
+	// broker. The conclusion may be a mistake, and the pool checks each connection only once. Replacing the connection
+	// brings a new check.
 	inferredFor = time.Minute
 )
 
@@ -39,10 +39,11 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node]. As keys, pass a few ids that ListGroups or
-// ListTransactions returned at its address. A broker lists only what it coordinates, so looking up their coordinator shows
-// which broker is at the other end. If it is the wrong broker, the error wraps a *[AddressProblem]. If the check is
-// inconclusive, Identify returns nil. You can skip the call if [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node]. First send ListGroups or
+// ListTransactions to that broker's address, and pass a few of the listed groups or transactional ids as
+// keys. A broker lists only what it coordinates, so the coordinator of those keys is the broker at the other
+// end. For a wrong broker, the error wraps a *[AddressProblem]. If the check is inconclusive, Identify
+// returns nil. You can skip the call if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -62,8 +63,8 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// Trust an unexpected broker id only if the broker returned NOT_COORDINATOR for some group. Otherwise it may be a
-	// Kafka-compatible server that serves every group on every node, and identifyBy can't identify such a server.
+	// Some Kafka-compatible servers serve every group on every node, so the groups say nothing about a node's id. A
+	// NOT_COORDINATOR response rules out a server of that kind. Without one, don't conclude that this is the wrong broker.
 	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
@@ -127,9 +128,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// On any other error, give up on identifying the broker. It may be loading a partition, and its state may then be
-				// minutes out of date. For example, if broker 1 still served a key that has moved to broker 2, we would mistake it
-				// for broker 2.
+				// Give up, and note whether an ACL is the cause. If the cause is a partition that is still loading, the broker's
+				// state may be minutes out of date. Broker 1 could then still serve a key whose coordinator is now broker 2, and
+				// we would mistake broker 1 for broker 2.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

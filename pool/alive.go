@@ -32,11 +32,12 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// The extra round trip is expensive on a slow link. So the pool skips the ping before an ordinary coordinator lookup, and
-// on a connection that has just delivered a response.
+// A ping costs a round trip, which is expensive on a slow link, so not every request gets one.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
+	// An ordinary coordinator lookup needs no ping, because the service retries a slow lookup on another broker. A
+	// connection that has just delivered a response needs none either.
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
 	}
@@ -62,13 +63,13 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata. Such a ping doesn't get the list
-// of all brokers. All of these must be true:
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, and so go without the list of
+// brokers. All of these must be true:
 //   - The cluster is large (see manyBrokers).
 //   - The pool discovered the broker through Metadata, and the broker supports ApiVersions.
-//   - The broker is not cut off. A cut-off broker is one that another broker no longer lists.
-//   - The broker has shown that it will serve this connection. A response to ApiVersions doesn't show that, because a
-//     listener that requires SASL answers ApiVersions even without a login.
+//   - The other brokers still list the broker (see [Cluster.CutOff]).
+//   - The broker has accepted the connection, for example with a successful login (see [kafkaconn.Conn.Accepted]).
+//     An ApiVersions ping would not reveal a missing login, because a SASL listener answers ApiVersions without one.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -132,16 +133,17 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew tests whether a silent connection is dead, by repeating its request on a new connection. If the new connection
-// gets a response and the old one still doesn't, tryOnNew returns the new connection. Otherwise it returns nil. The caller
-// cancels ctx when the request on the old connection ends.
+// tryOnNew looks for a replacement for a connection whose response is late. It repeats the request on a new connection,
+// and returns that connection if it alone gets a response. Otherwise it returns nil. The caller must cancel ctx as soon as
+// the original request ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
 		return nil
 	}
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
-		// Give the old connection a last chance. If its response arrives now, the caller cancels ctx.
+		// The new connection works, but the old one may be about to deliver its response too. Wait briefly for that response,
+		// which the caller signals by canceling ctx.
 		select {
 		case <-time.After(oldConnGrace):
 			return cn
@@ -191,9 +193,8 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace repairs the silent connection cn by giving it the socket of a new connection, so that the lease on cn stays
-// valid. It also discards the pool's other connections to the same broker, because they may be dead too (see
-// [Cluster.reset]).
+// replace swaps the dead connection inside cn for the working one in fresh. It updates cn in place, because a lease still
+// points to cn. It also discards the pool's other connections to the broker, which may be dead too (see [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

@@ -200,8 +200,8 @@ func (b *broker) whyUnconnected() error {
 		// clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
-		// Return the error as it is, even if a new dial is in progress. In that case the error is Unreachable or Timeout,
-		// which is still accurate.
+		// If a dial is in progress, the case above has left only Unreachable and Timeout errors. Both still describe a broker
+		// that we are trying to reach, so return the error unchanged.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

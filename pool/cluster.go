@@ -74,9 +74,9 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //     but has no connection to it. The broker may be down, or no longer listed in Metadata. The cause may also be on
 //     our side, such as a DNS failure.
 //
-// An address can lead to the wrong broker. So if the [Want] has a node id, AcquireFor checks once per connection which
-// broker responds, and fails on a mismatch. It also fails if the wanted broker shares its advertised address with another
-// broker. A broker that can't be identified (see [Cluster.Identified]) is assumed to be the right one.
+// A broker's address can lead to a different broker. So if the [Want] has a node id, AcquireFor verifies that id once per
+// connection, and fails on a mismatch. If the id can't be determined (see [Cluster.Identified]), AcquireFor assumes that
+// it matches. Asking by node id also fails for a broker that shares its advertised address with another broker.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil && isYielding(ctx) {
 		c.giveWay(ctx)

@@ -110,10 +110,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool try to block at most one of the cluster's request handler threads while ZooKeeper is down. A
-	// request that waits for ZooKeeper blocks a thread even after its connection is lost, so each retry would block one
-	// more. After such a loss, OneHandler makes the pool refuse requests that need ZooKeeper (see the function [OneHandler]
-	// for how long). By default, the pool allows retries, possibly after a pause.
+	// OneHandler protects the brokers' request handler threads while ZooKeeper is down. A request that waits for ZooKeeper
+	// keeps blocking a thread even after its connection is lost, so each retry would block one more. If this field is true,
+	// the pool tries to limit the damage to one thread. After such a loss, it refuses requests that need ZooKeeper. The
+	// function [OneHandler] describes when the refusal ends. By default, the pool allows retries, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.

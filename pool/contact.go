@@ -30,15 +30,14 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is nil unless the last dial failed. It then holds the broker's most recent error, which may come from a
-	// request instead of that dial. For a broker that has never worked (see Worked), a dial also counts as failed if the
-	// broker hangs up without a response.
+	// DialError is nil unless the last dial failed. While Worked is false, a hang-up without a response also counts as a
+	// failed dial. The value is the broker's most recent error, so a later request's error can replace the dial's own.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
-	// DNSError is set if slow or failing DNS has left the broker without a connection. The broker is not to
-	// blame then, so waits for DNS don't count toward Silence and Connecting. If DNS answers that the name
-	// doesn't exist, only DialError is set.
+	// DNSError is set if slow or failing DNS has left the broker without a connection. A name that doesn't exist is reported
+	// in DialError instead. Slow DNS is not the broker's fault, so the durations Silence and Connecting exclude the time
+	// spent on DNS.
 	DNSError *BrokerError
 	// Dropped reports that the pool has stopped using the broker. Either Metadata has stopped listing it, or the pool has
 	// started over from the bootstrap addresses.

@@ -11,13 +11,13 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address may be a load balancer, so the pool can't always tell which broker is behind it. The pool marks such
-// an address as cut off if a broker in its last Metadata response is missing from another broker's list. That is a false
-// alarm if the missing broker has simply stopped. So the pool keeps pinging the address for a newer list, until the mark
-// is cleared or a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address may be a load balancer, with any broker behind it. Suppose that the address last listed brokers 1, 2
+// and 3, and then broker 2 stops listing broker 3. The address might lead to broker 3, so the pool marks it as cut off.
+// That is a false alarm if broker 3 has simply stopped. So the pool keeps pinging the address for a newer list, until the
+// mark is cleared or a dial fails (see [Cluster.keepsWarm]).
 
-// A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
-// came from a different broker. If that list omits B, then B may be cut off from the cluster.
+// A peerList is a second opinion on whether a broker is still in the cluster. For example, the peerList for broker 1 may
+// hold the broker list that broker 2 returned. If that list omits broker 1, then broker 1 may be cut off.
 type peerList struct {
 	broker *broker // the broker that returned the list
 	list   brokerList
@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
 //
-// If b is a bootstrap address such as a load balancer, several brokers could be behind it. The result is then true if
-// otherList omits any of those brokers.
+// A bootstrap address such as a load balancer could lead to any broker of the cluster. It counts as missing as soon as one
+// of those brokers is missing.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.

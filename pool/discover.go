@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted keeps healthy brokers in the pool when a Metadata response omits them, because the response may be stale. It
-// does so by adding them to listed. If the previous response came from an address other than sender, and omitted the same
-// broker, then that broker is not kept.
+// keepOmitted guards against a stale Metadata response that omits a working broker. It adds healthy, connected brokers
+// back to the map "listed", so that the pool keeps them. A broker loses this protection when two responses in a row, from
+// different addresses, both omit it.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

@@ -93,8 +93,9 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames makes text use the same names for settings, such as kafka.brokers, as the message of err does. Use it
-// on advice that is shown next to the error. It applies [Config.SettingNames] of the Cluster that returned err.
+// WithSettingNames renames the settings that a piece of advice mentions, so that the advice matches the error next to it.
+// A program can show its own names for settings such as kafka.brokers (see [Config.SettingNames]). WithSettingNames uses
+// the names of the Cluster that returned err.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

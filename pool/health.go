@@ -33,11 +33,11 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// A "lookup" in the table is any request from the pool's callers, not only FindCoordinator. These failures say little
-// about the broker's health, so they don't count as failed lookups:
-//   - The broker is not to blame, for example because the caller gave up early (see [Cluster.exchangeFailed]).
-//   - The peer hung up, but it may be a proxy that forbids the request's API (see mayBeBlocked).
-//   - The request may be slow even on a healthy broker (see kinds.go), and its connection was not lost.
+// A "lookup" in the table is any request from the pool's callers, not only FindCoordinator. The following failures say
+// little about the broker's health, so they don't count as failed lookups:
+//   - A failure on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
+//   - A hang-up that could come from a proxy that forbids the request's API (see mayBeBlocked).
+//   - A failure of a request that can be slow on a healthy broker (see kinds.go). A lost connection still counts.
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
 // up to the last value, and has up to 20% jitter.
@@ -56,8 +56,9 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long [Cluster.Shun] has no effect on a broker that has just returned a coordinator. Such a
-	// broker evidently works, so any coordinators that it failed to find probably weren't available yet.
+	// shunUnlessResolved is a grace period that starts whenever a broker returns a coordinator. During this period,
+	// [Cluster.Shun] ignores the broker. The broker evidently works, so if some of its lookups failed, those coordinators
+	// probably weren't available yet.
 	shunUnlessResolved = time.Second
 )
 

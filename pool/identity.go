@@ -31,15 +31,13 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// A switch can happen when the pool starts over from the bootstrap addresses, because they may now lead to another
-// cluster. The pool starts over when a broker tells it to, or after 15 seconds without a response. MaySwitch is true from
-// then until the pool has found a cluster again. As an early warning, it is also true after 7.5 seconds without a
-// response, if the pool knows its cluster's id.
+// When a broker tells it to, or after 15 seconds without a response, the pool starts over from the bootstrap addresses.
+// Those addresses may lead to another cluster by now. So MaySwitch is true until the pool has found a cluster again. If
+// the pool knows its cluster's id, MaySwitch also gives an early warning, after 7.5 seconds without a response.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
-	// Return true well before the pool starts over from the bootstrap addresses. A request that begins now may be retried
-	// after that point, and reach a different cluster.
+	// Warn well before the pool starts over, because a request that begins now could be retried on another cluster.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil
@@ -48,8 +46,8 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a Metadata response, unless the pool already has an id. It returns true if the pool has
-// just started over (see [identity.forget]), and has now found a different cluster than before.
+// learn stores the cluster id from a Metadata response, if the pool has no id yet or has dropped it with
+// [identity.forget]. It returns true if the new id differs from the dropped one.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	// Kafka before 0.10.1 reports no cluster id.
 	if resp.ClusterID != "" && i.id.Load() == nil {

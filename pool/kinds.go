@@ -12,8 +12,8 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait classifies a request by what can delay the broker's response, such as a disk or ZooKeeper. Higher values are more
-// harmful for the broker.
+// A wait says what the broker may have to wait for before it can respond, such as a disk or ZooKeeper. The values are
+// ordered by harm, and the highest ones tie up a broker thread.
 type wait uint8
 
 const (
@@ -98,8 +98,7 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 
-	// On a broker that supports only Metadata v0, a ping fetches all topics. Every Metadata request is then as
-	// cheap as a ping.
+	// With only Metadata v0, even a ping has to fetch all topics, so no Metadata request can cost more than a ping.
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 

@@ -71,12 +71,14 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
-// down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
+// OneHandler returns a context for background work that must not use up the brokers' request handler threads. While
+// ZooKeeper is down, each request that needs ZooKeeper blocks one of these threads. With the returned context, such
+// requests block at most one thread in the whole cluster. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// If a request that needs ZooKeeper loses its connection, it may still be blocking a thread. So the pool refuses further
-// ZooKeeper requests with this context, until a response shows that ZooKeeper works or the affected broker leaves the
-// cluster. If the lost request was not yet slow (see slowAfter), the refusal ends after at most 30 seconds.
+// A request that needs ZooKeeper may go on blocking its thread after its connection is lost. Further ZooKeeper requests
+// that use the returned context are then refused. The refusal ends when a response shows that ZooKeeper works, or when the
+// affected broker leaves the cluster. If the connection was lost before the request became slow (see slowAfter), the
+// refusal lasts at most 30 seconds.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -101,9 +101,8 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// A firewall may silently drop an idle connection, so the first exchange on a lease normally tests the connection and
-// replaces it if necessary. To save a round trip, the pool skips this test before FindCoordinator, DescribeAcls and
-// DescribeCluster, unless the caller uses [Yielding] or [Lease.ExpectZooKeeper].
+// A firewall may silently drop an idle connection. So the first exchange on a lease may test the connection, and replace
+// it if it is dead. Ordinary coordinator lookups skip the test to save a round trip (see [Lease.needsPing]).
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -143,9 +142,9 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. The
-// comparison skips brokers that the pool rates as less usable than the lease's broker, for example because they are
-// unhealthy (see [Cluster.rank]).
+// IsSlower reports whether the pool is connected to a clearly faster broker than the lease's. The lease's broker counts as
+// slower if its latency is more than 20% higher. A faster broker doesn't count if the pool ranks it worse, for example
+// because it is hung (see [Cluster.rank]).
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -160,8 +159,8 @@ func (l *Lease) IsSlower() bool {
 	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
 
-		// A hung broker still has its old, low latency. So ignore brokers that the pool ranks as less usable than the lease's
-		// broker (see [Cluster.rank]).
+		// A broker that hangs keeps the low latency that was last measured for it, and so looks fast. Comparing the ranks
+		// keeps a hung broker from beating a healthy one (see [Cluster.rank]).
 		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
 	})
 }

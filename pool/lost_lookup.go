@@ -21,13 +21,14 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the FindCoordinator request that may be holding up the pool's ZooKeeper requests, or nil.
-// FindCoordinator can wait for ZooKeeper while the broker creates an internal topic (see [Lease.ExpectZooKeeper]). It is
-// reported here only after its caller has given up or its connection has been lost.
+// UnansweredLookup returns a FindCoordinator request that may be stuck in a broker, or nil. A broker can block on
+// ZooKeeper while it creates an internal topic for FindCoordinator (see [Lease.ExpectZooKeeper]). Meanwhile, the pool
+// holds back other requests that need ZooKeeper. A request is returned only after its caller has given up or its
+// connection has been lost.
 //
-// The result is meant for [Cluster.ForgetLookup], which lets ZooKeeper requests resume. If several slow requests have lost
-// their connections, resuming is unsafe, because any of them may still be blocking a broker thread. In that case,
-// UnansweredLookup returns none of the lost requests.
+// Pass the result to [Cluster.ForgetLookup] to make the pool stop holding requests back. If several slow requests have
+// lost their connections, each may still be blocking a broker thread. Forgetting one would be unsafe, so UnansweredLookup
+// doesn't return any of them.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -58,10 +59,11 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the [lane] may be refusing new requests because a FindCoordinator request lost its
-// connection. If so, [Cluster.ForgetLookup] can end the refusal early. The caller holds ln.mu.
+// pausesForLookup reports whether [Cluster.ForgetLookup] may end the lane's pause. A [lane] pauses (refuses requests)
+// after a request loses its connection, because that request may still be blocking a broker thread. ForgetLookup may end
+// the pause only if the lost request was a FindCoordinator request. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
-	// End the pause early only if at most one slow request has lost its connection. With several, an earlier one could still
-	// be blocking a broker thread. Each such loss makes the pause longer, so a pause above firstPause means several losses.
+	// ln.pause grows each time a slow request loses its connection, so a value above firstPause means that several were
+	// lost. The pause must then run its course, because an earlier request could still be blocking a broker thread.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

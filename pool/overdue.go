@@ -30,8 +30,8 @@ const (
 	// then fail, instead of waiting for a stuck request. Large requests and slow links get extra time (see
 	// [lane.startTimer]).
 	overdueAfter = time.Second
-	// firstPause is how long a [lane] refuses requests the first time that a slow request loses its connection. That request
-	// may still be blocking a broker thread, and each new request could block one more.
+	// firstPause is the initial backoff of a [lane]. When a slow request loses its connection, it may still be blocking a
+	// broker thread. Each new request could block one more, so the lane refuses requests for this long.
 	firstPause = 30 * time.Second
 	// pauseFactor keeps retries from using up a broker's request handler threads, of which there are eight by default. Each
 	// slow request that loses its connection may leave one thread blocked. So the pause before the next attempt grows (30 s,
@@ -47,9 +47,8 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take. It may be the caller's own request or an earlier one.
 	ZooKeeper bool
-	// Final is true if the pool's refusal doesn't expire, so waiting and retrying won't help. That happens if an earlier
-	// ZooKeeper request lost its connection and may still be blocking a broker thread, and the caller must not block a
-	// second thread (see [OneHandler] and [Config.OneHandler]).
+	// Final is true if waiting and retrying won't help. With [OneHandler] or [Config.OneHandler], a caller may block only
+	// one broker thread. A lost request may still be blocking that thread, and time alone can't show that it has finished.
 	Final bool
 
 	text string
@@ -116,8 +115,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 
-	// Even a free [lane] may have to refuse the request, because an earlier request can go on blocking a broker thread after
-	// its connection is lost.
+	// It is our turn now, but an earlier request that lost its connection may still be blocking a broker thread. Our request
+	// could then block another, so it may have to be refused.
 	if err := ln.refusal(oneHandler); err != nil {
 		<-ln.slot
 		return err
@@ -130,9 +129,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 
-	// For a ZooKeeper request, start the timer now, so that the callers queued behind the request get an error if it hangs.
-	// Other requests may be slow just because they are large, so their timer starts only when the caller gives up (see
-	// [Cluster.awaitResponse]).
+	// The timer marks an unanswered request as overdue, which fails the callers queued behind it. Start the timer right away
+	// only if the request needs ZooKeeper. Other requests may be slow just because they are large, so we first wait for
+	// their caller to give up (see [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
@@ -180,8 +179,8 @@ func (ln *lane) refusal(oneHandler bool) error {
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
-	// Refuse with no time limit. An earlier request may still be blocking a broker thread, and [OneHandler] forbids blocking
-	// a second one.
+	// A slow request has lost its connection, and may still be blocking a broker thread. [OneHandler] forbids blocking a
+	// second thread, so refuse the new request even after the pause has run out.
 	case oneHandler && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
@@ -226,8 +225,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the [lane] for the next request. Set recovered if a response has shown that the broker is not blocked. The
-// lane then stops refusing requests because of an earlier lost connection (see [lane.refusal]).
+// leave frees the [lane] for the next request. Pass true if a response has shown that the broker is not blocked. The lane
+// then also forgets earlier lost connections, which would make it refuse requests (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -298,17 +297,16 @@ func (ln *lane) forget(b *broker) {
 	}
 	ln.broker = nil
 
-	// Broker b has left the cluster, so stop holding back requests on its account. That is safe for ZooKeeper requests too,
-	// because Kafka can remove a broker only while ZooKeeper is up.
+	// A new request is safe even if it needs ZooKeeper, because Kafka can remove a broker only while ZooKeeper is up.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
 	}
 }
 
-// closeIfSlow closes the connection of the lane's current request, if that request went to broker b and has long gone
-// unanswered (see [lane.isSlow]). Call closeIfSlow after a firewall has dropped the connections to b, because the response
-// can then never arrive.
+// closeIfSlow stops the [lane] from waiting for a response that can never arrive. The pool calls it on finding that a
+// firewall has dropped a connection to broker b (see [Cluster.replace]). If the lane has a slow request at b, closeIfSlow
+// assumes that its connection was dropped too, and closes it.
 func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

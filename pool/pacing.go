@@ -5,10 +5,10 @@ import (
 	"runtime"
 )
 
-// The commands ok-to-stop and is-whole send several requests to every broker at once. With hundreds of brokers, a
-// lookup would have to wait behind thousands of these requests for the CPU and for the pool's lock. This file spreads
-// that work out over time. It never makes a request to one broker wait for another broker's response, and its delays
-// don't count against a broker's health.
+// The commands ok-to-stop and is-whole send several requests to every broker at once. With hundreds of brokers, a lookup
+// would have to wait behind thousands of these requests for the CPU and for the pool's lock. This file spreads that work
+// out over time. It never makes a request to one broker wait for another broker's response, and its delays don't count
+// against a broker's health.
 
 // maxGivingWay is how many low-priority callers may pass through [Cluster.giveWay] at a time. The others wait.
 const maxGivingWay = 8
@@ -25,22 +25,23 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// We take c.mu only to make this low-priority caller wait behind other goroutines that want the lock. It
-	// guards no data here.
+	// Queue for c.mu, so that the goroutines that are already waiting for the lock run first. There is no data
+	// to protect here.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay
 }
 
-// mayPace reports whether a caller may be kept waiting for a busy connection, for up to lateAfter, before the pool dials a
-// new one. Only low-priority callers (see [Yielding]) wait like this. The dial must still fit into AcquireTimeout
-// afterward, which rules out slow dials and short timeouts.
+// mayPace reports whether the pool may postpone dialing for a caller, which then waits up to lateAfter for an existing
+// connection. The pool does so only for low-priority callers (see [Yielding]).
 func (c *Cluster) mayPace(want *Want) bool {
+	// A postponed dial must still finish within AcquireTimeout. So don't postpone if dials are slow or the timeout is short.
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }
 
-// defersDial reports whether the waiter w should wait for a busy connection to b, because the pool is already opening many
-// connections. Only low-priority waiters are delayed like this (see mayPace). The caller holds c.mu.
+// defersDial reports whether to postpone dialing b for the waiter w, because many dials are already in
+// progress. Meanwhile, w waits for one of b's existing connections. Only low-priority waiters are affected
+// (see mayPace). The caller holds c.mu.
 func (c *Cluster) defersDial(w *waiter, b *broker) bool {
 	// Leave slow dials out of the count. Otherwise hanging dials to dead brokers would delay connections to healthy ones.
 	return w.paced && b.open() > 0 && c.dialing-c.slowDials >= maxBackgroundDials

@@ -42,9 +42,8 @@ type grant struct {
 	err  error
 }
 
-// take returns an idle connection, or else queues the caller and returns its waiter. It fails if the queue is full or the
-// pool is closed. Set isRetry if the caller's last connection was unusable. The caller then goes ahead of others with the
-// same priority (see [Yielding]), even if the queue is full.
+// take gives the caller an idle connection, or else a place in the queue (a [waiter]). It fails if the queue is full or
+// the pool is closed. Set isRetry if the caller's last connection was unusable.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,7 +51,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: errClosed()}, nil
 	}
 
-	// The caller may take an idle connection without jumping the queue. If a waiter could use that connection, the pool
+	// Taking an idle connection is fair to the callers in the queue. If any of them could use that connection, the pool
 	// would already have handed it over.
 	if c.idle > 0 {
 		now := c.clock.now()
@@ -68,6 +67,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	} else {
 		waiting = c.waiters.Len() - waiting
 	}
+	// A caller that is retrying after an unusable connection may join even a full queue.
 	if !isRetry && waiting >= maxWaiters {
 		c.count.exhausted.Add(1)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
@@ -77,6 +77,8 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	if want.Node != nil {
 		w.node = *want.Node
 	}
+	// Ordinary callers queue ahead of low-priority ones (see [Yielding]). Within each group, a caller that is
+	// retrying goes first.
 	switch {
 	case isRetry && !want.yields:
 		w.place = c.waiters.PushFront(w)
@@ -119,7 +121,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		defer c.mu.Unlock()
 		w.paced = false
 
-		// By now the pool may regard a silent broker as unresponsive, and let another broker serve the caller.
+		// The pool avoids a broker that has not responded for lateAfter. If the caller is waiting for a broker like that, a
+		// second pass over the queue can give the caller a different one.
 		c.serveQueueAt(w.node)
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
@@ -340,8 +343,9 @@ func (c *Cluster) handOut(node int32) {
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 
-	// Start fewer dials if connections are already being dialed or are re-authenticating, because those will soon be
-	// available. Don't count on a slow dial (see hedgeAfter), because a new dial to another broker may finish sooner.
+	// Work out how many new connections the waiters need. Subtract the connections that will soon be ready: those being
+	// dialed or re-authenticated. Slow dials (see hedgeAfter) are not subtracted, because a new dial to another broker may
+	// finish sooner.
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
 	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
@@ -359,9 +363,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts dials for the waiters that accept only one particular broker. It returns the number of
-// waiters that have a choice of brokers, and leaves those to [Cluster.dialForWaiters]. See [Cluster.serveQueueAt] for the
-// parameter node.
+// dialForSpecificBrokers starts dials for the waiters that need one particular broker. Along the way, it counts the
+// waiters that need no particular broker, and returns the count for [Cluster.dialForWaiters]. Pass a broker's id to skip
+// the waiters for other ids, or NoNode to consider all waiters.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -412,9 +416,9 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable fails the queued callers that no broker can serve now, so that they don't wait in vain. For example, a
-// caller may need a broker that is down and still in its dial backoff. Unless node is NoNode, failUnservable skips the
-// callers that are waiting for another node id.
+// failUnservable fails the queued callers that no broker can serve now, so that they don't wait until their deadlines. For
+// example, a caller may need a broker that is down and still in its dial backoff. Pass a broker's id to skip the callers
+// that are waiting for other ids, or NoNode to check all callers.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -477,8 +481,8 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether the unconnected broker b might support version v of FindCoordinator. The result helps choose
-// between the errors "too old" and "unreachable". The caller holds c.mu.
+// maySupport reports whether broker b, which has no connection now, might support version v of FindCoordinator. If so, a
+// caller that gets no connection is told that brokers are unreachable, rather than too old. The caller holds c.mu.
 //
 // If the pool has never connected to b, its version is unknown. A broker that is merely down may come back with a version
 // that is new enough, so maySupport returns true for it.
@@ -487,6 +491,7 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true
 	}
+	// The pool was connected to b earlier, so use the version from that connection.
 	if b.newest != nil {
 		return b.version() >= v
 	}
@@ -524,8 +529,7 @@ func (c *Cluster) notListed(want *Want) error {
 // mayDial reports whether a new dial to b may start now. It enforces MaxConnectionsPerBroker and the backoff
 // after failed dials.
 //
-// It also keeps dials from piling up at a broker that is down or hung. For example, if b has an open connection, mayDial
-// returns false while a slow dial to b is in progress.
+// Dials to a broker that is down or hung can take long, so mayDial also keeps them from piling up.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 
@@ -543,7 +547,8 @@ func (c *Cluster) mayDial(b *broker, now int64) bool {
 		// dial may reach a healthy one.
 		allAreSlow := b.slowDials == b.dialing
 
-		// With SASL, an extra dial could resend the password to a broker that is just slow to check it.
+		// With SASL, allow no extra dial. The broker may just be slow to check the password, and another dial would be another
+		// login attempt.
 		return allAreSlow && b.dialing < few && b.dialer.SpokeRecently() && c.cfg.SASL == nil
 	}
 }

@@ -17,9 +17,9 @@ type stall struct {
 	connections int   // how many connections have timed out since then
 }
 
-// minStalledConnections is how many new connections must time out before the pool reports a [stall], in which a broker
-// accepts connections but answers nothing. One connection can look like that if a firewall starts dropping packets just
-// after it opens. A second connection would then not open at all.
+// minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. One is
+// not enough, because a firewall may have started dropping packets just after it opened. Two rule out the firewall, which
+// would have kept the second connection from opening.
 const minStalledConnections = 2
 
 // noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection

@@ -90,9 +90,9 @@ type discovery struct {
 	// The field asked lists the addresses that were used for recent Metadata refreshes. The next refresh prefers another
 	// address, so that the brokers take turns.
 	asked []string
-	// omitted has the addresses of brokers that seem to work, but were missing from the last applied Metadata response. That
-	// response may be stale, so the pool keeps them for now (see [Cluster.keepOmitted]). omittedBy is the address that sent
-	// the response. Both fields are empty if there are no such brokers.
+	// omitted and omittedBy are set when a Metadata response leaves out brokers that seem to work. The response may be
+	// stale, so the pool keeps those brokers for now (see [Cluster.keepOmitted]). omitted has their addresses, and omittedBy
+	// is the address that sent the response.
 	omittedBy string
 	omitted   []string
 }

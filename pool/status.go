@@ -58,8 +58,8 @@ type BrokerStatus struct {
 	Mechanism string
 	RenewIn   *time.Duration
 	// LastError is the broker's most recent error, or nil if there is none to report. It stays set after the
-	// broker recovers. A slow DNS lookup counts as an error too, but only as long as it is the sole reason for
-	// having no connection.
+	// broker recovers. While only a slow DNS lookup keeps the pool from connecting, LastError temporarily
+	// describes that lookup instead.
 	LastError *BrokerError
 	// Recovered reports whether a dial has succeeded since LastError occurred.
 	Recovered bool
@@ -101,9 +101,9 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. A broker
-// can therefore appear twice, if a bootstrap address is an alias for it. Brokers that advertise the same address share one
-// status, and their connections are counted only in the first of their entries.
+// Brokers returns an entry for each discovered broker, and for each bootstrap address that no broker advertises. So a
+// broker appears twice if a bootstrap address is an alias for it. If several brokers advertise the same address, each gets
+// a copy of that address's status, but only the first copy counts the connections.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -234,9 +234,9 @@ func (b *broker) noteState(now int64) {
 	b.previous, b.state = b.state, changed
 }
 
-// minInterruption keeps brief state changes out of [BrokerStatus.StateSince]. If a broker returns to its previous state
-// within this time, it gets its previous StateSince back. Such a brief change happens whenever the pool replaces its only
-// connection to a broker.
+// minInterruption is how long an interruption must last to reset [BrokerStatus.StateSince]. For example, a broker briefly
+// stops being up while the pool replaces its only connection. If the broker is up again within this time, it counts as
+// having been up all along.
 const minInterruption = time.Second
 
 // brokerChange is a state and when the pool noticed it.

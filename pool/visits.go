@@ -175,9 +175,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
 
-	// Record the response's broker list only if we don't know yet which cluster this address leads to. Behind a load
-	// balancer, repeated checks could eventually reach a broker with a stale list, and the pool might then wrongly report
-	// that a broker is cut off from the controllers (see cutoff.go).
+	// Record the broker list only if we don't know yet which cluster this address leads to. A load balancer can send each
+	// check to a different broker, so sooner or later we could get a stale list. Comparing it with other lists could make a
+	// healthy broker look cut off from the controllers (see cutoff.go).
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

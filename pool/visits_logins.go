@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps visits from repeating a refused login, because repeated failures could lock the account. A visit is a
-// short-lived connection that checks a bootstrap address (visits.go). The pool's ordinary dials also record their logins
-// here, but this file never delays them. They have their own backoff in health.go.
+// The pool checks a bootstrap address with a short-lived connection, called a visit (visits.go). Repeating a refused login
+// on every visit could lock the account, so this file pauses the visits after a refusal. A refusal on an ordinary dial
+// pauses the visits too. Ordinary dials themselves have a separate backoff, in health.go.
 
 // If a bootstrap address refuses a login, the pool waits a while before its next check of that address with the same
 // credentials, because repeated failures can lock the account. The pause grows if the login keeps being refused.
@@ -20,11 +20,11 @@ import (
 const (
 	// firstLoginPause follows the first refusal. It is short, because Kafka may simply not have received a new password yet.
 	firstLoginPause = 2 * time.Minute
-	// secondLoginPause is long enough for the account's count of failed logins to reset. We pause this long after only two
-	// failures, because another coordsvc instance may be adding to the same count.
+	// secondLoginPause follows the second refusal. It is long enough for the account's count of failed logins to reset. Two
+	// failures alone would not lock the account, but another coordsvc instance may be failing too.
 	secondLoginPause = 32 * time.Minute
-	// longLoginPause follows the third and later refusals. Some kinds of refusal get this pause right away (see
-	// [logins.beginPause]).
+	// longLoginPause is the wait after the third refused login, and after each later one. It can also apply from the first
+	// refusal, for example if no login at the address has ever worked (see [logins.beginPause]).
 	longLoginPause = 2 * time.Hour
 )
 
@@ -92,9 +92,9 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		// The success at b also lets logins resume at another address, in two cases. If b had refused a login before, the
-		// credentials evidently work again. And if the other address was paused because of a token endpoint, a KDC or AWS,
-		// that problem is over, because all addresses use the same service.
+		// If b refused our login earlier and accepts it now, the credentials work again, so end the pause at every address.
+		// Also end any pause that a token endpoint, a KDC or AWS caused (byIssuer). All addresses use the same issuer, and it
+		// has just worked for b.
 		if hadRefused || other.logins.byIssuer {
 			other.logins.refusedUntil = 0
 		}

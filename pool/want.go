@@ -67,11 +67,11 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers breaks a tie between two brokers of the same rank (see [Cluster.rank]), and reports whether b wins. The less
-// busy broker normally wins, and the argument lessBusy says whether that is b.
+// prefers reports whether b is the better choice of two brokers with the same rank (see [Cluster.rank]). A broker outside
+// w.Avoid beats one that is listed there. Otherwise the less busy broker wins; pass true for lessBusy if b is less busy.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
-	// Unhealthy brokers all have the same rank, whether or not they are in w.Avoid. Check w.Avoid here, so that a retry goes
-	// to a different broker even if all are unhealthy.
+	// A retry should go to a new broker, so w.Avoid lists the ones already tried. [Cluster.rank] ignores that list for
+	// unhealthy brokers. Checking it here lets the retry move on even if all brokers are unhealthy.
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
 	}

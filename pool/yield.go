@@ -23,13 +23,13 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
 // not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
-//   - Low-priority callers together may hold three quarters of MaxConnectionsPerBroker at each broker: 3 of 4, for
-//     example, and never less than 1. At that limit, the next one waits for a free connection until its context ends.
-//   - They queue behind all ordinary callers, and have their own limit on the length of the queue. That limit is
-//     MaxWaiters in a cluster of up to 99 brokers, twice as much with 100 to 199 brokers, and so on.
-//   - The pool may abort a low-priority request once an ordinary caller has waited half a second, or AcquireTimeout if
-//     that is shorter. The aborted request fails with an error of kind [Exhausted]. This happens only at a broker whose
-//     connections are all held by low-priority callers or by the pool itself.
+//   - Together, they may hold three quarters of MaxConnectionsPerBroker at each broker (3 of 4, for example), and at
+//     least one connection. Further low-priority callers wait for a free connection until their context ends.
+//   - Low-priority callers queue behind all ordinary callers. Their queue has its own limit: MaxWaiters, plus another
+//     MaxWaiters for every full 100 brokers.
+//   - An ordinary caller may find all of a broker's connections held by low-priority callers or by the pool itself. After
+//     half a second, or AcquireTimeout if shorter, the pool may abort a low-priority request to make room. That request
+//     fails with an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -68,8 +68,9 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether want is held up by the connection limit for low-priority callers (see [Yielding]), at any
-// of the brokers that it could use. The caller holds c.mu.
+// waitsForShare reports whether a low-priority caller (see [Yielding]) is blocked by its share: the number
+// of connections per broker that low-priority callers may hold. It is enough that the share is used up at
+// one suitable broker. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
