@@ -13,9 +13,7 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next one too. To allow
-// for a slow link, the Dialer extends the wait by twice the duration of its last successful dial. That extension is at
-// most DialTimeout.
+// nextAddressAfter is the head start that one address gets before the Dialer also tries the next.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. If d.preferred
@@ -56,6 +54,7 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 			go func(index int) { ended <- d.try(ctx, addresses, index) }(begun)
 			begun++
 			running++
+			// Allow for a slow link by adding twice the duration of the last successful dial. This adds at most DialTimeout.
 			late = time.After(nextAddressAfter + 2*time.Duration(d.took.Load()))
 		}
 		select {

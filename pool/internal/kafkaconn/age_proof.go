@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file decides whether a server that has not responded to ApiVersions is older than Kafka 0.10. A lost connection,
-// a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
-// prove that a broker is old.
+// Brokers older than Kafka 0.10 don't respond to ApiVersions. But a lost connection, a paused broker or a load balancer
+// without a backend causes the same silence. This file tells them apart by sending Metadata requests, which an old broker
+// does answer.
 
 // GuessedFor is how long the Dialer normally relies on a guess that a server is older than Kafka 0.10 (see
 // [negotiation.guess]). The guess may be wrong, so the time is short. Connections that are based on the guess also expire
@@ -28,11 +28,11 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge checks whether a server that ignored ApiVersions is older than Kafka 0.10. If it is, proveAge returns the
-// pseudo-version noAPIVersions. If the server is newer, proveAge tries ApiVersions v0 once more, and returns 0 on success.
+// proveAge finds out whether a server ignored ApiVersions because it is older than Kafka 0.10. It returns the ApiVersions
+// version to use with the server, or noAPIVersions if the server is that old.
 //
-// A server proves that it is old by answering a Metadata v1 request in the v0 format (see ageProof). FindCoordinator would
-// be an unsafe test, because it can create a topic.
+// The test is a Metadata v1 request, to which only an old server sends a v0 response (see ageProof). Testing with
+// FindCoordinator instead would be unsafe, because that request can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
@@ -62,6 +62,7 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 		return noAPIVersions, err
 	}
 
+	// The server runs Kafka 0.10 or later, so it should support ApiVersions. Try v0 once more.
 	c.versions = &Versions{}
 	c.maxFrame = maxFrameUnproven
 	answered, err := n.askForAPIs(ctx, c, 0)
@@ -75,15 +76,15 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 // Dialer forgets guessedNoAPIVersions soon (see [GuessedFor]), and remembers noAPIVersions for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
-		// The previous negotiation also found the server to be old. Remember that for longer this time, because the server
-		// lets requests time out, so every new negotiation would delay lookups by seconds.
+		// Requests to this server time out, so each negotiation delays lookups by seconds. The previous negotiation also found
+		// the server to be old, so choose the result that the Dialer remembers longer.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions
 }
 
-// An ageProof is a Metadata response that shows whether the broker is older than Kafka 0.10, and so lacks ApiVersions. The
-// request is Metadata v1 for no topics. Only such an old broker answers that request in the v0 format.
+// An ageProof decodes the response to a Metadata v1 request for no topics, to find out whether the broker is older than
+// Kafka 0.10. Only a broker that old ignores the requested version and responds in the v0 format.
 type ageProof struct {
 	kafkawire.MetadataResponse
 
@@ -98,8 +99,8 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 		return nil
 	}
 
-	// A broker older than Kafka 0.10 may have answered in the Metadata v0 format, so try that next. Decode all the way
-	// through the topics, because the start of a damaged v1 response can look like v0.
+	// The response is not the v1 response that we asked for. If it is valid as v0, the broker is older than Kafka 0.10.
+	// Check the topics too, or a damaged v1 response could pass as v0.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

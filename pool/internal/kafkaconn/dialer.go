@@ -246,8 +246,8 @@ const (
 // orLimit formats the description of a Kafka connection limit as one item in an error message's list of likely causes. It
 // returns the description followed by a comma, or "" if a connection limit can't be the cause.
 func (d *Dialer) orLimit(limit string) string {
-	// With TLS, the handshake has already succeeded. That rules out a connection limit, because Kafka applies these limits
-	// before the handshake.
+	// Kafka applies its connection limits before the TLS handshake. With TLS, the handshake has already succeeded, so no
+	// limit can have caused the failure.
 	if d.cfg.TLS != nil {
 		return ""
 	}

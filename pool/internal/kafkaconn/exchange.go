@@ -75,8 +75,8 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// Mark the connection as broken, although the responses are valid. The context has ended, which started c.interrupt in
-		// another goroutine. If that goroutine ran late, it would interrupt the next exchange on this connection.
+		// The context has ended, so c.interrupt may still be about to run in another goroutine. It could then abort the next
+		// exchange on this connection. Prevent reuse by marking the connection as broken, although the responses are valid.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {

@@ -41,7 +41,8 @@ const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 
-	// Ignore a hang-up inside [Causes]. That error combines several attempts, so the hang-up may be from an earlier request.
+	// An error of type [Causes] combines several attempts. A hang-up among them may belong to an earlier request, so we
+	// could return the wrong API.
 	if !closed || errors.As(err, new(Causes)) {
 		return 0, false
 	}

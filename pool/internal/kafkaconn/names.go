@@ -28,8 +28,9 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike renames settings such as kafka.brokers in text, in the same way that [Config.NamedError] has renamed them in
-// err. Use it for advice that is shown next to the error, so that the advice uses the same names.
+// NamedLike rewrites a piece of advice so that it matches the error next to it. [Config.NamedError] may have replaced
+// setting names in err, such as kafka.brokers, with the names that the user wrote. NamedLike makes the same replacements
+// in the advice.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

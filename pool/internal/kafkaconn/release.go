@@ -13,8 +13,8 @@ type releaseMarker struct {
 	version kafkawire.Version
 }
 
-// coordsvc guesses a broker's Kafka release from which versions of these APIs the broker supports. It never calls them,
-// except for DescribeLogDirs.
+// These APIs help to guess a broker's Kafka release, because new releases add versions to them. DescribeLogDirs is the
+// only one of these APIs that coordsvc calls.
 const (
 	apiFetch             kafkawire.APIKey = 1
 	apiListOffsets       kafkawire.APIKey = 2
@@ -25,9 +25,10 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers lists, for each Kafka release, an API version that first appeared in it. The oldest release comes first.
-// Kafka 3.3 and 3.4 share an entry, because they offer the same API versions. Most entries avoid the APIs that a broker
-// forwards to the controller. For those APIs, the broker offers only the versions that the controller supports too.
+// releaseMarkers identifies each Kafka release by a request version that the release introduced, such as Fetch v13 in
+// Kafka 3.1. The oldest release comes first. Kafka 3.3 and 3.4 offer the same versions, so they share an entry. An API
+// that a broker forwards to the controller makes a poor marker, because the broker offers only the versions that the
+// controller supports too.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

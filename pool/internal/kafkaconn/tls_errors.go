@@ -210,9 +210,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI ends an advice sentence such as "remove kafka.tls.server-name if", by naming the case in which that setting
-// does harm. The setting makes every connection send the same server name, so a proxy that routes by SNI would always pick
-// the same broker.
+// routesBySNI is a phrase for advice that warns against kafka.tls.server-name. That setting makes every connection send
+// the same server name, so a proxy that routes by SNI would always pick the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
@@ -248,9 +247,9 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// If the broker has asked for a client certificate, also blame the certificate for two vague errors. OpenSSL and Java
-	// send the alert "handshake failure" if the certificate is missing. And Java 17 encrypts its alert with outdated keys,
-	// so Go can't decrypt it and reports a "local error".
+	// If the broker has asked for a client certificate, two errors that don't mention a certificate still point to it:
+	//   - OpenSSL and Java send "handshake failure" if the certificate is missing.
+	//   - Go reports a "local error" if it can't decrypt the alert, which Java 17 encrypts with outdated keys.
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

@@ -139,8 +139,8 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
 
-	// A hang-up can also come from a proxy that blocks the request's API. So suspect missing SASL only for an API that every
-	// client needs (see [IsEssential]).
+	// A missing SASL login is not the only reason for a hang-up: a proxy may block the request's API. So blame SASL only if
+	// every client needs that API (see [IsEssential]).
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
