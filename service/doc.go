@@ -49,6 +49,7 @@ package service
 //   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
 //   - One bad key can make a whole request fail. So keys whose requests keep getting no valid response are retried in
 //     smaller and smaller batches, until the bad key is alone (finder_isolate.go).
-//   - Keys in the same partition of the internal topic have the same coordinator. So a call with at least 200 keys may
-//     look up just a few per partition, and copy the results to the rest (finder_by_partition.go). Nothing is copied
-//     from a broker with an authorizer, which could deny individual keys, or for share partitions.
+//   - Groups or transactional ids in the same partition of the internal topic have the same coordinator. So a call with
+//     at least 200 of them may look up just a few per partition, and copy the results to the rest
+//     (finder_by_partition.go). An authorizer could deny individual keys, so results from a broker with an authorizer are
+//     not copied.

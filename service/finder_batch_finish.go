@@ -99,9 +99,8 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, so save its error in case the call runs out of time. The exception is a slow batch whose
-		// keys were already queued again (b.hedged). It saves only errors from Kafka itself, because other errors aren't worth
-		// overwriting the error of a newer attempt.
+		// The key will be retried, so save its error in case the call runs out of time. If this batch was slow (b.hedged), a
+		// newer attempt may already have saved an error. Only an error from Kafka itself is worth saving over that one.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -118,8 +117,8 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// The failure may be another key's fault. That is possible if several keys shared the request. With one request per
-		// key (b.single), it is possible if an earlier request failed, so that the broker never read this key's request.
+		// Blame this key only if it had the failed request to itself. With one request per key (b.single), the failed request
+		// is the first unanswered one. The broker may never have read the later ones.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -10,17 +10,17 @@ import "time"
 // A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
 // have left when the batch begins.
 //
-//   - The early time is for a broker that seems frozen, because it is silent on all connections. If another broker
-//     exists, the batch is hedged halfway to the earliest deadline of its calls. That wait is kept between 0.25 s and 1 s.
-//   - The late time is for all other cases. The batch is hedged halfway to the latest deadline of its calls. That wait is
-//     at least 1 s, but RequestTimeout caps it.
+//   - A broker that is silent on all connections seems frozen. If there is another broker, the Finder hedges when the
+//     most urgent call has used half of its remaining time. It waits at least 0.25 s and at most 1 s.
+//   - Otherwise the Finder is more patient, and hedges when the least urgent call has used half of its remaining time.
+//     It waits at least 1 s, but never longer than RequestTimeout.
 //
-// Hedging doesn't cancel the original request, because its response may still arrive first. Several calls can share that
-// request, so it normally runs until the last of their deadlines (see also minExchange). It never runs longer than
-// RequestTimeout.
+// Hedging doesn't cancel the original request, because its response may still arrive first. The original request stays
+// open until the last waiting call reaches its deadline, or for minExchange if that is longer. RequestTimeout is the upper
+// limit in both cases.
 //
-// For example, a call with a timeout of 5 s is hedged after 1 s if the broker is completely silent, and after 2.5 s if the
-// broker still answers other requests.
+// Take a call with a timeout of 5 s. If its broker still answers other requests, the Finder resends the keys at the
+// halfway point, after 2.5 s. If the broker is completely silent, the Finder resends them after only 1 s (maxHedge).
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
@@ -111,8 +111,8 @@ func (b *batch) sendElsewhere() {
 	retried := 0
 	for _, l := range b.lookups {
 		if l.wanted() {
-			// Queue a copy, because new calls can join a queued lookup. If they joined l itself, they could get a stale result
-			// from a request that was sent before they began.
+			// New calls can join any queued lookup, so queue a copy, which has not been sent yet. The original is already in
+			// flight, and its response could be stale for a call that begins now.
 			p.addAgain(l.again(b.lease.Addr(), brokers))
 			retried++
 		}

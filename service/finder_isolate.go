@@ -23,12 +23,12 @@ const (
 	// splitFactor is the factor by which a batch of suspects (keys that may be breaking their requests) shrinks when it gets
 	// no valid response. For example, 80 such keys are retried in batches of at most 10.
 	splitFactor = 8
-	// minSuspectTimeout and maxSuspectTimeout bound the timeout of a batch of suspects. The timeout starts
-	// short, because these batches run one at a time. It doubles when a batch times out without any response,
-	// because the brokers may just be slow.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout for retrying suspects (see [suspicion]). Their batches run
+	// one at a time, so a long timeout would let one bad key hold up all the others. The timeout therefore starts short. It
+	// doubles when a batch times out without any response, because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
-	// failuresBeforePause is how many batches of suspects (keys that may be breaking their requests) must fail in a row
-	// before the Finder delays the next such batch.
+	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder starts to back off (see
+	// [isolation.pause]).
 	failuresBeforePause = 3
 )
 
@@ -40,8 +40,8 @@ type suspicion struct {
 	atMost int       // the maximum number of keys in the lookup's next batch; 0 means no limit
 }
 
-// countLoss records that a request with keyCount keys got no valid response. If that keeps happening, countLoss lowers the
-// size limit for the key's next batch.
+// countLoss records that the key was in a request that got no valid response. keyCount is the number of keys in that
+// request. After repeated losses, the key's next batch must be smaller, which narrows down the bad key.
 func (s *suspicion) countLoss(keyCount int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
@@ -100,8 +100,8 @@ func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
-		// Park new calls for the key on a placeholder lookup, which is never sent. When the batch has ended,
-		// [pending.mergeHeldCalls] moves those calls to a real lookup.
+		// A new call for this key waits on a placeholder lookup, which is never sent. After the batch has ended,
+		// [pending.mergeHeldCalls] moves the call to a real lookup.
 		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion}
 	}
 }
@@ -179,13 +179,13 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame extends a key's error message to say that other keys work, if the evidence points to that key rather than to the
-// brokers. The lookups in lost were sent in a request that got no valid response.
+// blame tells the user when a key, rather than a broker, seems to make requests fail. It does so by adding a hint to that
+// key's error message. Its argument holds the lookups of the request that just got no valid response.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 
-	// The key is at fault if it has failed repeatedly, this time alone in its request, while brokers have
-	// answered other keys.
+	// Blame the key only if it was alone in the request, and has failed before. Brokers must also have answered other keys
+	// since its first failure, or else they could be at fault.
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
 	if isolated {
 		blamed := *b.results[b.answered].Err // a copy, because the results of other keys may point to the same error
@@ -194,9 +194,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt updates the timeout and the backoff for retries of suspects (see [isolation]) after the batch b has finished. Slow
-// responses lengthen the timeout, and repeated failures add a backoff. The argument `loss` is b's error if one bad key
-// could have caused it (see breaksRequests), and otherwise nil.
+// adapt uses the finished batch b to tune the retries of suspects (see [isolation]). Slow responses lengthen their
+// timeout, and repeated failures add a backoff. Pass b's error only if one bad key could have caused it (see
+// breaksRequests), and otherwise pass nil.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

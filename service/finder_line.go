@@ -81,8 +81,8 @@ func (n *line) leave(results []Result) {
 	}
 }
 
-// first returns the lookup that the next batch begins with, or nil if both queues are empty. If the queue whose turn it is
-// has nothing waiting, the turn passes to the other queue.
+// first returns the lookup that the next batch begins with, or nil if none is waiting. Batches alternate between the short
+// and the long queue (see [line]), and an empty queue loses its turn.
 func (n *line) first() *lookup {
 	for range n.queues {
 		queue := n.queues[n.turn]

@@ -10,8 +10,8 @@ import (
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
 // A batch first waits for a connection, and only then takes its keys. So while all connections are busy, keys accumulate
-// for one larger batch. To keep the pool's queue short, at most two batches wait for a connection: one for ordinary keys,
-// and one for suspects, the keys that may have broken a request (see finder_isolate.go).
+// for one larger batch. To keep the pool's queue short, each of the two queues (fresh and suspects) has at most one batch
+// waiting for a connection.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -77,8 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable returns the key's unsent lookup, or nil if there is none, and the queue in which the key belongs. A new call
-// can join that lookup, so that calls for the same key share one request.
+// joinable finds an unsent lookup that a new call can join, so that calls for the same key share one request. The lookup
+// is nil if the key has none. The second result is the queue in which the key belongs.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -114,8 +114,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater waits in the background for the duration of pause, and then queues the lookups for a retry. Meanwhile, a new
-// call for the same key gets a separate lookup, unless [pending.isolate] is holding that key back.
+// addLater queues the lookups for a retry after a backoff, without blocking the caller. During the backoff,
+// a new call for an ordinary key gets a lookup of its own. A new call for a key that [pending.isolate] is
+// holding back waits for the retry.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -145,7 +146,8 @@ func (p *pending) dispatch() {
 		p.startBatch(&p.fresh)
 	}
 
-	// Keys that may be breaking their requests are sent one batch at a time, so that they can't tie up many connections.
+	// A bad key can make a broker hang up or go silent. Send only one batch of suspected keys at a time, so that they can't
+	// tie up many connections.
 	if p.suspects.queued > 0 && !p.isolating {
 		p.isolating = true
 		p.startBatch(&p.suspects)
@@ -157,20 +159,22 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather may delay a new batch, either so that more keys can join, or to back off after repeated failures
-// (see [isolation.pause]). It returns the broker addresses already tried for the first key in the queue, so
-// that the batch can avoid them.
+// gather runs before a new batch gets a connection, and may make the batch wait briefly. It returns the addresses of the
+// brokers that the batch should avoid.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
 	switch {
 	case from == &p.suspects:
+		// Back off if several batches of suspects have failed in a row.
 		p.sleepUnlocked(p.isolation.pause(), nil)
 	case p.shouldLinger():
+		// Give more keys time to join the batch.
 		p.gathered = make(chan struct{})
 		p.sleepUnlocked(linger, p.gathered)
 		p.gathered = nil
 	}
+	// The next key in the queue may be a retry, which should go to a broker that it has not tried yet.
 	if l := from.first(); l != nil {
 		return l.tried
 	}
@@ -220,8 +224,8 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 // keysToSpread returns how many keys [pending.capacity] should divide among the connections. It counts the queued keys,
 // and sometimes the keys in flight too. The caller holds Finder.mu.
 //
-// For example, take 100 keys and 4 connections. If the total includes the keys already in flight, each batch gets 25 keys.
-// If the total includes only the queued keys, the batches shrink: 25, 19, 14 and so on.
+// The choice affects the batch sizes. With 100 keys and 4 connections, counting the keys in flight gives every batch 25
+// keys. Without them, each batch takes a quarter of what is left in the queue, so the batches shrink.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 

@@ -59,8 +59,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// The response normally has the entry for keys[i] at rows[i]. misplaced collects the keys for which that isn't so, each
-	// with its index in keys. Only requested keys go into the map, so an oversized response can't make it grow.
+	// Remember the index of each key whose entry is not at the same position in the response. The map holds only keys from
+	// the request, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

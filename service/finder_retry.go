@@ -84,8 +84,8 @@ func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// maxRechecks returns how many retries a key gets after an error that isn't normally retriable. Most such errors get none.
-// The exceptions may be the fault of a single broker or connection, so another attempt may succeed.
+// maxRechecks returns how many times to repeat a lookup before accepting a non-retriable error as final. An error such as
+// UNKNOWN_SERVER_ERROR can be the fault of one broker or connection, so another attempt may succeed.
 func maxRechecks(e *LookupError, brokers int) int {
 	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {

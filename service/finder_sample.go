@@ -16,8 +16,9 @@ type sample struct {
 	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the highest acceptable probability that a [sample] is confirmed by luck. Even if the brokers hash keys
-// differently from coordsvc, each sampled key could happen to get the expected coordinator (see [sample.proves]).
+// maxChance limits the risk of wrongly trusting a [sample]. Brokers that hash keys differently from coordsvc could still
+// name the expected coordinator for every sampled key, by coincidence. The probability of that coincidence must not exceed
+// maxChance (see [sample.proves]).
 const maxChance = 1e-9
 
 // newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. The sample must be large
@@ -43,9 +44,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The sample should reveal whether the internal topic has gained partitions since s.topic was read. So the preferred keys
-// are those that would land in different partitions if the partition count doubled. In a topic that has grown, such keys
-// are likely to get different coordinators.
+// The internal topic may have gained partitions since s.topic was read. Keys that used to share a partition can then have
+// different coordinators, and the sample should reveal the change. So choose prefers keys that would be separated from
+// each other if the partition count doubled.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
@@ -67,13 +68,12 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	}
 }
 
-// proves reports whether enough keys are confirmed to conclude that the brokers and coordsvc assign keys to partitions in
-// the same way. A key is confirmed if its coordinator is the leader of the partition that coordsvc computed for it.
-// confirmedKeys holds indexes into the call's keys.
+// proves reports whether there is enough evidence that the brokers and coordsvc assign keys to partitions in the same way.
+// The evidence is the confirmed keys: those whose coordinator leads the partition that coordsvc computed. confirmedKeys
+// lists them as indexes into the call's keys.
 //
-// One confirmed key is weak evidence. With 3 brokers that lead equally many partitions, even a wrongly computed partition
-// has the right leader one time in three. The result is true only if the chance of such luck for all the confirmed keys is
-// at most maxChance.
+// A key can get the expected coordinator by coincidence. With 3 brokers that lead equally many partitions, the probability
+// is 1/3 for one key, 1/9 for two keys, and so on. proves requires enough keys to bring it down to maxChance.
 func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

@@ -45,9 +45,8 @@ type Contract struct {
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
 	HTTP int
-	// Happened says what failed, and the field Do says how to fix it. Both texts become parts of one error
-	// message, so they start in mid-sentence and have no final period. In both, %[1]s stands for Kafka's
-	// internal topic, and %[2]s for the quoted key.
+	// Happened and Do are the two parts of the error message: what failed, and how to fix it. Both texts start in
+	// mid-sentence and have no final period. In both, %[1]s stands for Kafka's internal topic, and %[2]s for the quoted key.
 	Happened string
 	Do       string
 }

@@ -70,9 +70,9 @@ type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context that limits how much memory ListKeys uses between pages. To serve later pages, ListKeys
-// keeps the list of keys, but only if the given function grants the memory. Without WithReserve, the service keeps up to
-// 16 lists of any size.
+// WithReserve returns a context that puts ListKeys on a memory budget. ListKeys stores each list of keys to serve its
+// later pages. With this context, ListKeys first asks the [Reserve] function for the memory, and stores the list only if
+// it gets enough. Without WithReserve, the only cap is 16 lists, regardless of their size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

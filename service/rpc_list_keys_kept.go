@@ -18,8 +18,9 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// To save memory, callers that ask for the same key type, brokers and partitions can share one [listingSlot]. When one of
-// them reads a newer list, that list replaces the older one in the slot (see [keptListings.keep]).
+// Each list is stored in a [listingSlot]. To save memory, callers can share a slot if they ask for the same key type,
+// brokers and partitions. When ListKeys reads a newer list from Kafka, all callers that share the slot continue with the
+// newer list (see [keptListings.keep]).
 //
 // A later page must never have older data than the caller's first page. So ListKeys always reads from Kafka for a first
 // page, and puts the slot's random id in the page token. Only a caller whose token has that id is served from the slot.

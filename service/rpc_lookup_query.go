@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The field is set as soon as the results arrive, while there is still time to ask another broker. It is not updated if
-	// a broker is cut off later, while the response is being built.
+	// The service checks for cut-off brokers as soon as the results arrive, so that there is still time to repeat the
+	// lookup. If a broker is cut off after that check, staleSource is not updated.
 	staleSource string
 }
 

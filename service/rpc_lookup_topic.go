@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic refuses a lookup that could do harm by making the broker create a missing internal topic, such as
-// __consumer_offsets. A read-only lookup must never create the topic. Other lookups may, unless the creation hangs on
-// ZooKeeper, because each lookup would then block one of the broker's request handler threads.
+// guardInternalTopic refuses lookups that could do harm. If an internal topic such as __consumer_offsets is missing, a
+// lookup makes the broker create it. A read-only lookup must never cause that. Other lookups are refused if the creation
+// hangs on ZooKeeper, because each one would block a request handler thread on the broker.
 //
 // If the lookup may be sent, both return values are nil. Otherwise guardInternalTopic returns either one failed Result per
 // key, or a gRPC status error for the whole call.
@@ -44,9 +44,9 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 	}
 }
 
-// refuseIfCreationHangs protects the brokers while ZooKeeper isn't responding. A lookup that makes Kafka create the
-// internal topic would then block one of a broker's request handler threads. The function returns nil, nil if the lookup
-// may go ahead, and a failed result for each key if the creation seems to hang.
+// refuseIfCreationHangs keeps lookups from using up a broker's request handler threads. While ZooKeeper is down, each
+// lookup that makes Kafka create the internal topic blocks one thread. If the creation seems to hang, the function returns
+// a failed result for each key. If the lookup may go ahead, both return values are nil.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
