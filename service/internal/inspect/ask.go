@@ -35,9 +35,9 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// orZero returns the value, or the zero value if err is not nil. Use it only if ignoring the error can't make the cluster
-// look healthier than it is, and say at each use why the result is still right. It exists because the linter forbids
-// assigning an error to _ in this package.
+// orZero returns value, or the zero value if err is not nil. It is the way to ignore an error in this package, where the
+// linter forbids assigning one to _. Ignoring an error must never hide a problem in the cluster, so explain at each call
+// why it is safe.
 func orZero[T any](value T, err error) T {
 	if err != nil {
 		var zero T

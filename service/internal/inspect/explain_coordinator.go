@@ -133,8 +133,8 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 // probeAll finds out whether a coordinator serves the keys, and records each result in Explanation.Finding. Where Kafka
 // offers no suitable request, probeAll checks only that the broker responds, and sets Explanation.OnlyPinged.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// For share partitions, the only key type that isn't Listable, just ping the broker. A request about a share partition
-	// can time out merely because a commit is pending, so a timeout wouldn't show that the broker is hung.
+	// A request about a share partition can time out merely because a commit is pending, so a healthy broker could look
+	// hung. For share partitions, send a ping instead of asking about the keys.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}

@@ -136,7 +136,8 @@ func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Desc
 	return d
 }
 
-// A groupAPI is the Kafka API that describes groups of one type. That API reports a group of another type as not found.
+// A groupAPI is a Kafka API that describes groups. Each group type has its own API. For example, ShareGroupDescribe
+// describes share groups, and reports a classic group as not found.
 type groupAPI struct {
 	key       kafkawire.APIKey
 	groupType string

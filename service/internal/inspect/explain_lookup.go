@@ -44,8 +44,8 @@ func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, k
 		return found, nil
 	}
 
-	// No broker gave fully reliable results. Fall back to the latest doubtful results, if there are any, because a result
-	// for each key is more useful than one error for all of them.
+	// Every attempt failed, but a broker may have returned results that we set aside to try another broker. Use the latest
+	// of those, because a result for each key is more useful than a single error for the whole call.
 	if last := doubtful.Load(); last != nil {
 		return *last, nil
 	}

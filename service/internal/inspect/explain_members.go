@@ -102,8 +102,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
-	// Members that are gaining partitions rarely hold up a rebalance, because they normally catch up at their next
-	// heartbeat. Mark them as Awaited only if no other member is behind.
+	// A member that is gaining partitions can catch up at its next heartbeat, so it rarely holds up a rebalance. Blame the
+	// gaining members only if the list of losing members is empty.
 	if losing == nil {
 		losing = gaining
 	}
@@ -143,8 +143,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics. Access
-	// is granted by name prefix, so "" is visible only if every name is.
+	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics. Callers
+	// are granted name prefixes. The empty name matches only the empty prefix, which covers all topics.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

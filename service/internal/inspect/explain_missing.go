@@ -50,13 +50,14 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// Read the replication factor from one broker's configs, and assume that the other brokers have the same value. If
-	// coordsvc can't read it, the finding stays TopicMissing.
+	// facts holds the data that shows whether the cluster has too few brokers for the topic's replication factor.
 	type facts struct {
 		factor  int32
 		brokers int
 		kraft   bool
 	}
+	// Ask one broker for the topic's configured replication factor, and assume that the others have the same value. An error
+	// is safe to ignore, because the topic is still reported as missing.
 	f := orZero(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
 		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {

@@ -31,16 +31,17 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 		return false
 	}
 
-	// Skip the check if an in-sync follower may be dead, because offset commits can then hang. From Kafka 4.0 on, our
-	// OffsetFetch request would hang too, and delay other calls.
+	// Offset commits can hang while an in-sync follower is dead. From Kafka 4.0 on, our OffsetFetch request
+	// would hang with them, and delay other calls. So if a follower may be dead, don't fetch the group's
+	// offsets, whatever the Kafka version.
 	commitsMayWait := e.Partition != nil && e.Partition.SilentFollowers(view.Evidence) != nil
 	hasOffsets := d.Protocol == "consumer" || d.Protocol == "streams" || d.Protocol == ""
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks the partitions on which the groups of one coordinator may be stuck. An offset is "pending" while
-// the transaction that wrote it is open, and consumers must wait for it. Each int64 is a partition's last committed
-// offset, which lets the next check see whether the group has advanced.
+// pendingOffsets helps to find the groups of one coordinator that an open transaction is blocking. An offset is "pending"
+// until the transaction that wrote it ends, and consumers must wait for it. For each group, the map holds the last
+// committed offset of each partition that looks blocked, so that the next check can detect progress.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -81,8 +82,8 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
 // fetch sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open transaction.
-// The callback is called for each partition in a response. If the partition looks blocked, the callback returns true and
-// an offset to remember for the next request.
+// It calls keep for each partition in a response. If the partition looks blocked, keep returns an offset and true. fetch
+// stores that offset in h, so that a later check can tell whether the group has advanced.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -131,9 +132,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 // of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
 // [pendingOffsets]).
 //
-// If the group's topics are unknown or have too many partitions, selection returns nil, and OffsetFetch then returns all
-// of the group's committed offsets. That is a last resort, because it misses a partition whose very first commit is stuck
-// in an open transaction.
+// If the group's topics are unknown or have too many partitions, selection returns nil. Kafka then returns
+// only the partitions that have a committed offset. That is a last resort, because it misses a partition
+// whose very first commit is stuck.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

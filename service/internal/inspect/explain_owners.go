@@ -97,9 +97,9 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// check is a [keyCheck] for groups that seem to have unassigned partitions. It sends DescribeGroups for these groups
-// again, and updates each group's Description. It returns the groups in which at least one partition has been unassigned
-// in every response so far.
+// check is the [keyCheck] that confirms that a group's partitions stay unassigned. It sends DescribeGroups again, updates
+// each group's Description, and removes from w.unowned the partitions that now have an owner. It returns the groups that
+// still have a partition in w.unowned.
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))

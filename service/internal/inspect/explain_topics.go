@@ -81,9 +81,9 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
 
-// checkTopics looks for missing topics and leaderless partitions in the subscriptions of stable groups, and for unassigned
-// partitions in classic groups. If it can't read the topics, it records why in [Explanation.ReadingNotSeen]. It does
-// nothing in a call with more than MaxDetailed keys.
+// checkTopics looks for reasons why a stable group can't consume its topics: a missing topic, a leaderless partition, or a
+// classic group's unassigned partition. If it can't read the topics, it records why in [Explanation.ReadingNotSeen]. It
+// does nothing if the [Question] has more than [MaxDetailed] keys.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string

@@ -19,9 +19,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas of all brokers, using an internal topic that inherits
-// the default (see [Inspector.readDefault]). If there is no such topic, it returns the zero value. A user topic would work
-// too, but coordsvc would have to wait for the list of user topics.
+// internalDefault calls [Inspector.readDefault] without waiting for the list of user topics. That method needs a topic
+// that inherits min.insync.replicas, so internalDefault passes an internal one. It returns the zero value if no internal
+// topic inherits the setting.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -30,9 +30,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It uses the broker configs that
-// [Inspector.beginOwnDefaults] has read, and falls back on the configs of the given topic. That topic must not set its own
-// min.insync.replicas.
+// readDefault returns the highest default min.insync.replicas of all brokers. If [Inspector.beginOwnDefaults] didn't get a
+// broker's default, readDefault asks that broker for the configs of the given topic. The topic must not set its own
+// min.insync.replicas, so that the response shows the broker's default.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -55,9 +55,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the brokers whose
-	// node id the pool has verified. The pool normally does that by requesting broker configs, so these brokers should
-	// tolerate the request.
+	// Some Kafka-compatible servers close the connection if they are asked for broker configs. The pool already makes that
+	// request to learn a broker's node id. So ask only the brokers that the pool has identified, which should tolerate it.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -107,11 +106,11 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 }
 
 // highestDefault returns the highest default min.insync.replicas among the given brokers. Defaults can differ during a
-// rolling restart, and any of these brokers may become a leader and apply its own. The given topic must not set
-// min.insync.replicas, so that each broker reports its default in the topic's configs.
+// rolling restart, and a partition's leader applies its own default. Each broker is asked for the configs of the given
+// topic, which must inherit the setting so that the response shows the default.
 //
-// If a broker seems to be up but the request for the configs fails, notSeen says why. An ACL denial doesn't
-// count as a failure.
+// The result notSeen is set if a broker seems to be up, but the request for its default fails. A broker that is down or
+// that denies access doesn't set notSeen.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		// Send a small request first, to tell a broker that is down from one that only fails to return configs.
@@ -132,8 +131,9 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// The broker seems to be down, because it was late earlier in the call, or didn't even return Metadata. Just record
-		// that its default is unknown, and let package verdict decide whether that matters (see [Facts.Unread]).
+		// A broker is probably down if it failed even the Metadata request, or if it has already timed out during this call.
+		// Record that its default min.insync.replicas is unknown, and let package verdict decide whether that matters (see
+		// [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

@@ -20,11 +20,11 @@ type Visibility struct {
 	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
 	// proves nothing.
 	Unlisted Cause
-	// Likely means that coordsvc probably sees all topics, although the search for hidden ones could not be completed.
-	// coordsvc seems to have a wildcard permission for topics, so only a DENY ACL could hide one.
+	// Likely means that coordsvc probably sees all topics, although the search for hidden ones was incomplete. coordsvc
+	// seems to have a wildcard permission for topics, so only a DENY ACL could hide one.
 	Likely bool
-	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
-	// kind of authorization. NoACLs is set only if Unlisted is set too.
+	// NoACLs means that the search for hidden topics was incomplete, and that the brokers don't support Kafka's ACL APIs.
+	// Any hidden topics would then be due to another kind of authorization.
 	NoACLs bool
 }
 
@@ -52,10 +52,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics, for a broker on which the search for hidden topics could not be completed.
-// mayDescribeRandom and err are the outcome of a Metadata request for a random topic name. In practice only a wildcard
-// permission covers such a name, so if Kafka allowed the request, coordsvc probably sees all topics (see
-// [Visibility.Likely]).
+// guess is the fallback when the search for hidden topics is incomplete. Its arguments say whether Kafka let coordsvc
+// describe a random topic name. In practice only a wildcard permission covers a random name, so success suggests that
+// coordsvc sees all topics (see [Visibility.Likely]).
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

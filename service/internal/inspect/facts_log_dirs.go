@@ -44,8 +44,9 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
-		// The result may come from another call, and then leaves out the topics in that call's Metadata. If that Metadata is
-		// older than ours, ask the broker again, so that we don't miss a topic that an ACL has hidden in the meantime.
+		// The result lists the topics on disk that are missing from Metadata, but it may be based on another call's older
+		// Metadata. A topic that an ACL has hidden since then would not be in the list. So ask the broker again unless that
+		// Metadata is at least as recent as ours.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}

@@ -34,13 +34,14 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether waiting might bring back a broker that Metadata doesn't list right now. It returns false if
-// there is no sign that the cluster has such a broker.
+// MayReturn reports whether the cluster may have a broker that is absent from Metadata right now, and so could come back
+// if the caller waits.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 
-	// Look for an unlisted node that has replicas or observes the controller quorum. A voter that is down or lagging counts
-	// too, because a KRaft controller can also be a broker. If the quorum request failed, assume that such a node exists.
+	// A node that Metadata omits may be a broker if it has replicas or observes the controller quorum. So may a voter that
+	// is down or lagging, because a KRaft node can be both controller and broker. If the quorum request failed, we can't
+	// rule out an absent broker.
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
 }
 

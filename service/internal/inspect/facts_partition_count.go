@@ -98,17 +98,17 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck tests whether any broker still uses an old partition count for one internal topic. It computes the
-// partitions of some keys with the current count, and expects their leaders to be the keys' coordinators. A broker with an
-// old count returns a different coordinator for some of the keys.
+// A resizeCheck tests whether any broker still uses an old partition count for one internal topic. A key's coordinator
+// should be the leader of the key's partition. A broker with an old count maps some keys to other partitions, so the check
+// looks for keys that get an unexpected coordinator.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
 	// These made-up keys are spread over the partitions (see [scatteredKey]).
 	keys   []string
 	lookUp LookUp
 
-	// turn is a lock that lets only one goroutine at a time call [resizeCheck.confirm]. The first goroutine's result usually
-	// saves the others from making that call.
+	// turn is a channel used as a lock, so that only one goroutine at a time calls [resizeCheck.confirm]. The first
+	// goroutine's result usually saves the others from making that call.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -130,9 +130,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that asks one broker for the coordinators of all keys in s.keys. Unless allowed is true, the
-// request first tries a single key, to see whether ACLs permit the lookup. After looking up all keys, it updates allowed
-// for later requests.
+// lookUpAll returns a function that asks one broker for the coordinators of s.keys. The shared flag *allowed remembers
+// whether ACLs permitted the last such lookup.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
@@ -206,8 +205,8 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 }
 
 // confirm repeats a lookup that returned unexpected coordinators, because a leader election can look like a changed
-// partition count. It reads the partition leaders before and after the lookup, on the same connection. The result has the
-// latest leaders in Topic, and Changed is true if the lookup disagrees with the leaders both times.
+// partition count. It reads the leaders before and after the lookup, on the same connection, and returns the latest ones
+// in Topic. It sets Changed only if some key's coordinator matches neither the earlier nor the later leader.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

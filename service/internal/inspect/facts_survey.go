@@ -18,7 +18,7 @@ type Survey struct {
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
 	// Gaps has an entry for each internal topic whose coordinators can't be tested, for example because coordsvc lacks a
-	// permission. A failed test request is usually recorded in the topic's Responses instead.
+	// permission. A test that was sent but timed out is recorded in the topic's Responses instead.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -117,14 +117,14 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic drops the leaders' responses for an internal topic whose partition count has changed, because they could be
-// false alarms. coordsvc tests each leader with keys that hash to its partitions under the new count. A healthy broker may
-// reject those keys, because it uses the old count until it restarts.
+// discardTopic prevents false alarms after an internal topic's partition count has changed. coordsvc tests each leader
+// with keys chosen for the new count, but a broker uses the old count until it restarts. A healthy leader can therefore
+// reject the keys, so discardTopic drops the test results.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 
-	// After a change of the partition count, a transaction coordinator may keep reporting that it is loading. So also remove
-	// the entries of s.Loading that are about the transaction topic.
+	// The transaction topic has a second false alarm to remove. After its partition count changes, a coordinator may keep
+	// reporting that it is loading.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}
@@ -150,8 +150,8 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	return &keyList{loading: resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable}, nil
 }
 
-// unusedGroups is a ListGroups response of which we need only the error code. It can still be large, because an old broker
-// can't filter by state and lists all groups.
+// unusedGroups is a ListGroups response whose list of groups is ignored, because only the error code matters. The list can
+// be large, since a broker before ListGroups v4 returns all of its groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
 // Transient tells the memory accounting in package reads that this response is dropped right after decoding.

@@ -123,11 +123,11 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// These constants size the DescribeConfigs requests in a ZooKeeper cluster. The first request has up to
-	// firstFromZooKeeper topics. The batch size then adapts so that each request occupies a broker thread for about
-	// zooKeeperHold, but it never drops below firstFromZooKeeper (see nextSize).
+	// In a ZooKeeper cluster, the number of topics per DescribeConfigs request adapts to the broker's speed (see nextSize).
+	// firstFromZooKeeper is the starting number, and also the minimum.
 	firstFromZooKeeper = 100
-	zooKeeperHold      = 300 * time.Millisecond
+	// zooKeeperHold is roughly how long one request may occupy a broker thread.
+	zooKeeperHold = 300 * time.Millisecond
 )
 
 // settings returns the configs of the topics, in the same order. It caches them in f.snapshot, which concurrent calls
@@ -208,9 +208,8 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 	return nil
 }
 
-// nextSize returns how many topics the next DescribeConfigs request should name. The goal is a request that keeps the
-// broker busy for about zooKeeperHold. size is the number of topics in the last request, and worked is how long the broker
-// spent on that request.
+// nextSize returns how many topics to put in the next DescribeConfigs request, given the size and duration of the last
+// one. A request ties up a broker thread, so nextSize aims for one that takes about zooKeeperHold.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))

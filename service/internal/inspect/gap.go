@@ -47,9 +47,9 @@ type Cause struct {
 	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
 	// the field Final is set.
 	Failed bool
-	// Overdue reports that the request failed with a [pool.OverdueError], so a longer timeout usually won't help. The other
-	// two fields are copied from that error: ZooKeeper means that ZooKeeper is probably down, and Final means that retrying
-	// later won't help either.
+	// Overdue reports that a request may be stuck inside a broker, so a longer timeout is unlikely to help (see
+	// [pool.OverdueError]). In that case, the field ZooKeeper is also set if a ZooKeeper outage is the likely cause. The
+	// field Final is also set if retrying later won't help.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -38,12 +38,12 @@
 //  5. Start the request on Complete's WaitGroup (survey.Go), so that it runs in parallel with the other requests. Pass
 //     on the context, which carries the call's deadline and counts the response against the memory limit.
 //  6. Store the result in [Facts].
-//  7. Decide how to report a failed request. If every broker gets the request, pass each failure to [View.noteUnread].
-//     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen. To ignore the
-//     failure, always use [orZero].
-//  8. Any other failure should rule out a SAFE verdict, so append a [Gap] to f.Gaps once survey.Wait has returned. Give
-//     the gap the cause failed(err) and the kind GapCluster. If you need a new kind, add it to gap.go and describe it
-//     at Gap.kind in the .proto.
+//  7. By default, a failed request should rule out a SAFE verdict. So append a [Gap] to f.Gaps once survey.Wait has
+//     returned. Give the gap the cause failed(err) and the kind GapCluster. If you need a new kind, add it to gap.go
+//     and describe it at Gap.kind in the .proto.
+//  8. There are three exceptions to step 7. If every broker gets the request, pass each failure to [View.noteUnread].
+//     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen. If the failure
+//     needs no report at all, discard it with [orZero].
 //  9. Judge the fact with a rule in package verdict.
 package inspect
 

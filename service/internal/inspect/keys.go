@@ -33,8 +33,8 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether a failure, such as a timeout, kept the broker from returning its whole list. A missing ACL
-// doesn't count as a failure. Neither does an empty list from a broker that may still be starting.
+// isCutShort reports whether a failure, such as a timeout, kept the broker from returning its whole list. It is false if
+// coordsvc merely lacks an ACL, or got an empty list and can't tell whether the broker has finished starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -126,9 +126,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the broker's list may lack keys, for example because a partition is still loading. It
-// returns true if the caller should stop asking the broker, because a retry wouldn't help. Call [Inspector.askLeader]
-// first, and pass the Cause that it returns as the argument "why".
+// checkServing decides whether the broker's list of keys can be trusted. If keys may be missing, for example because a
+// partition is still loading, it sets k.Incomplete. The result is true if asking the broker again wouldn't help. Call
+// [Inspector.askLeader] first, and pass on the Cause from that call.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -65,13 +65,13 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// servesMadeUpKey reports whether a leader has accepted a request about a made-up key. An ACL denial
-	// doesn't count. Call it only for the leaders that i.Keys has just asked, because other goroutines may
-	// still be storing the responses of the rest.
+	// servesMadeUpKey reports whether a leader has answered a request about a made-up key without an error.
+	// Pass only the brokers in nodes. Other goroutines may still be writing the other brokers' responses, so
+	// reading those would be a data race.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 
-	// ACLs may hide keys from the count, so check for that. Skip the check if coordsvc was just allowed to describe a
-	// made-up transactional id. An ACL that covers a made-up id is probably a wildcard for all ids.
+	// If ACLs let coordsvc describe even a made-up transactional id, they probably have a wildcard for all ids. Without that
+	// evidence, check whether ACLs hide some keys from the count.
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
@@ -99,10 +99,11 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// A broker may list keys of partitions that it doesn't lead. Count those keys separately, and report their number in a
-		// [Gap]. Keys of leaderless partitions need no such report, because [Topic.Leaderless] covers them.
+		// While leaders are moving, a broker can list a key whose partition has a different leader in our Metadata. Such keys
+		// are left out of the partitions' totals, so tell the user how many there are.
 		elsewhere := 0
 		for i := range of.List {
+			// Ignore a key whose partition has no leader, because [Topic.Leaderless] reports that partition to the user.
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
 			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless {
@@ -127,13 +128,12 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] that says which keys can't be listed because their partitions have no leader.
-// It checks only the partitions that the callback selects, and returns nil if they all have a leader or if
-// keys of this type can never be listed. Call it even if all brokers are up, because a partition can stay
-// leaderless for a moment after its broker has started.
+// Leaderless returns a [Gap] that tells the user which partitions have no leader, because Kafka can't list their keys. The
+// callback selects the partitions to check.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
+		// Even if all brokers are up, a partition can stay leaderless for a moment after its broker has started.
 		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
 			indexes = append(indexes, p.Index)
 			disks = insertAll(disks, p.OnFailedDisk)
@@ -161,8 +161,8 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// Find out whether coordsvc may see all transactional ids. Unlike for groups, no permission on CLUSTER guarantees that.
-	// So ask about a made-up id: if Kafka allows access to it, assume that Kafka allows access to every id.
+	// One permission on CLUSTER reveals all groups, but Kafka has no equivalent for transactional ids. So ask about a
+	// made-up id. If the ACLs allow access to that id, assume that they allow access to every id.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		// Any broker will do, because a broker checks the ACLs even for an id that it doesn't coordinate.
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})

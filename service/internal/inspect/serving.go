@@ -27,8 +27,8 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders helps to find a leader that makes its followers fall behind in this topic. The result maps each running
-// follower that is out of sync to the leaders of the affected partitions.
+// LostLeaders maps each running follower that has fallen out of an ISR to the leaders that it lags behind.
+// It covers only this topic.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -205,9 +205,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// If the broker didn't respond, report that coordsvc could not check it. Skip the report if an in-sync
-		// follower seems to have failed. That would explain the silence, because a share coordinator responds
-		// only after its pending writes commit.
+		// A share coordinator responds only after its pending writes commit, and commits hang while an in-sync
+		// follower is down. Silence is then to be expected. If no follower seems to have failed, tell the user
+		// that the broker could not be checked.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -248,17 +248,17 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation excuses a broker that is probably still creating its partitions of the share state topic, which takes
-// some seconds. If the broker's unserved partitions are all new, allowForCreation marks them as [partitions.CannotTell],
-// and returns the explanation for the user. Otherwise it returns the zero Cause.
+// allowForCreation keeps a newly created share state topic from looking broken. A broker needs some seconds to create its
+// partitions, and can't serve them until then. If that seems to be happening, allowForCreation marks the partitions as
+// [partitions.CannotTell] and returns an explanation for the user.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
 	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
 
-	// A partition is old if it is past its first leader epoch. Only an old partition can have failed to load, because a new
-	// one starts out empty.
+	// A partition that still has its first leader started out empty, so it had no data that could fail to load. After a
+	// leader change, an unserved partition may be a real failure.
 	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
 		return Cause{}
@@ -297,8 +297,8 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out whether a broker is still the leader of the partitions in indexes. Call it after the broker
-// has rejected a request for each partition, and has named another broker as the coordinator.
+// checkLeadership finds out whether a broker has lost the leadership of the partitions in indexes. Call it when the broker
+// rejects the keys of these partitions, and its FindCoordinator responses point to another broker.
 //
 // checkLeadership requests Metadata from that same broker. Each partition that the broker no longer leads is marked as
 // [partitions.HasLeft] in t.Responses.
@@ -307,17 +307,15 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 		return nil
 	}
 
-	// First mark all the partitions as having left this broker. The code below undoes that for those that the
-	// broker still leads.
+	// Assume that the leadership has moved, until the broker's own Metadata shows otherwise.
 	t.Responses.set(indexes, partitions.HasLeft)
 	own, err := readTopic(ctx, lease, t.KeyType)
 	if err != nil {
 		return err
 	}
 
-	// Discard the rejections for partitions that the broker still leads, because they say nothing about those partitions.
-	// The broker probably hashed our keys with an old partition count, and so checked the wrong partitions (see
-	// facts_partition_count.go).
+	// The broker may still lead a partition although it rejected our key for that partition. It then probably uses an old
+	// partition count, and hashed the key to a different partition (see facts_partition_count.go). So discard the rejection.
 	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -356,8 +354,8 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 
-	// probeKey is a placeholder until the loop finds a key for the partition. If Metadata left out partitions, t.Size is too
-	// small, so no key hashes to the highest partition numbers. Their placeholders then stay in the result.
+	// Start with probeKey as a placeholder for every partition. A placeholder can remain if Metadata omitted partitions:
+	// with only partitions 0, 1 and 5 listed, t.Size is 3, so no key hashes to 5.
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)
@@ -372,8 +370,8 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key names a group and a topic partition. A made-up share key names one of t's own partitions, because Kafka logs
-// an error for a partition that doesn't exist.
+// A share key must name a group and some topic partition, and Kafka logs an error if that partition doesn't exist. So
+// madeUpKey borrows a partition of the internal topic t, which is known to exist.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return scatteredKey(uint32(n))

@@ -26,8 +26,8 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// While a follower is down, commits hang, and a working coordinator doesn't respond until they finish. So wait only long
-	// enough to catch a refusal, which a broker sends at once.
+	// With a failed follower, the leader can't commit writes, so even a working coordinator would keep us waiting. A broker
+	// that doesn't serve the partition returns an error at once. Wait just long enough to receive that error.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -41,8 +41,8 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares is like [pool.Lease.Probe], but for share keys. It asks a broker whether it coordinates the keys, and
 // returns one error code per key. All keys must refer to the same topic, and that topic must exist.
 //
-// Don't treat an error from probeShares as a sign of an unhealthy broker. Even a working coordinator can time out, because
-// it responds only after earlier writes to the key's partition have committed. That wait blocks no broker thread.
+// Don't treat an error from probeShares as a sign of an unhealthy broker. A share coordinator holds its response until
+// pending writes have committed, so even a working one can time out.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -66,6 +66,7 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 		req.Partitions = append(req.Partitions, shares[n].Partition)
 	}
 
+	// A request that times out here leaves no broker thread blocked, because the broker waits for commits asynchronously.
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
@@ -82,8 +83,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code from resp. It fails if the code is inconclusive: neither an ACL denial, nor
-// an answer to whether the broker serves the partition.
+// shareCode returns the error code that resp holds for one partition. The code must show whether the broker serves the
+// share key, or that ACLs denied the request. For any other code, shareCode returns an error.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {
@@ -99,8 +100,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	}
 }
 
-// likeEmpty is the transactional id that [probe] sends in place of the empty id, which every broker rejects. The two ids
-// have the same hash, so they belong to the same partition.
+// likeEmpty is a stand-in for the empty transactional id, which brokers reject. It has the same hash, and therefore
+// belongs to the same partition. [probe] sends it if a user asks about the empty id.
 const likeEmpty = "f5a5a608"
 
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.
@@ -110,8 +111,8 @@ const probeKey = pool.MadeUpKey
 func scatteredKey(n uint32) string {
 	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
 
-	// Scramble n, because similar keys can pile up in a few partitions. For example, the Java hashes of "k-17" and "k-27"
-	// differ by 31, so both keys would land in the same one of 31 partitions.
+	// Scramble n, because keys that are numbered consecutively have similar Java hashes, and can pile up in a
+	// few partitions.
 	return fmt.Sprintf("%s-%x", probeKey, n*spread)
 }
 

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file keeps lookups from blocking all of a broker's request handler threads while ZooKeeper is down.
-// If an internal topic is missing, a lookup makes the broker create it, so each retry would leave another
-// thread waiting for ZooKeeper. When there is such a risk, a call first looks up just one key, the "trial
-// key". The pool sends these trial lookups one at a time.
+// This file protects brokers during a ZooKeeper outage. Looking up a key makes a broker create the internal topic if it is
+// missing, which blocks a request handler thread until ZooKeeper is back. Repeated lookups could block all of these
+// threads. So until the topic is known to exist, a call first looks up a single "trial key" to see whether lookups hang.
+// The pool sends only one trial lookup at a time.
 
 // trialKeyTimeout is how long a trial lookup may take before CheckCreation suspects that lookups hang (see
 // [Inspector.lookUpTrialKey]).
@@ -56,9 +56,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for an unanswered FindCoordinator request if the internal topic exists by
-// now. The pool waits because one of the broker's threads may still be blocked creating that topic. But once the topic
-// exists, the response has probably just been lost.
+// checkLostLookup handles a FindCoordinator request that never got a response. The pool assumes that the broker is still
+// blocked creating the internal topic. If the topic exists by now, the response was probably just lost, so checkLostLookup
+// tells the pool to stop waiting.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {

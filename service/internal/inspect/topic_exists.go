@@ -23,8 +23,7 @@ type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 // An Absence means that an internal topic doesn't exist, or that coordsvc can't tell whether it does. Looking up a key
 // might then create the topic, so a call that must not create topics has to skip the lookup.
 type Absence struct {
-	// Hidden means that coordsvc can't tell whether the topic exists, for example because an ACL keeps it out of Metadata. A
-	// broker that coordinates a key would have proved that the topic exists, but coordsvc found no such broker.
+	// Hidden means that coordsvc can't tell whether the topic exists, for example because an ACL keeps it out of Metadata.
 	Hidden bool
 	// Denied holds the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
@@ -150,17 +149,18 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing updates the view with the results of checkMissing, because a topic that seemed to be missing may exist
-// after all. If brokers serve the topic's keys, the topic must exist, and becomes [Unlisted]. If the check failed,
-// coordsvc can't tell, and the topic becomes [Hidden].
+// correctMissing applies the results of checkMissing to the topics that Metadata reported as unknown. A topic stays
+// [Missing] only if the check succeeded and found no sign of it.
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
 		switch {
 		case r.serves:
+			// A broker acts as a coordinator, so the topic exists even though Metadata doesn't list it.
 			r.topic.State = Unlisted
 			gap.Cause.Text = "the brokers serve " + Plural(r.topic.KeyType) + ", but do not show this topic"
 		case r.err != nil:
+			// The check failed, so coordsvc can't tell whether the topic exists.
 			r.topic.State = Hidden
 			r.topic.unconfirmed = r.err
 			gap.Fact += ", if it exists"
@@ -186,8 +186,8 @@ type keySearch struct {
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes looks for proof that an internal topic exists, by asking the nodes whether they act as coordinators. A node
-// gives that proof by serving or loading one of the given keys, or by listing any group or transaction.
+// anyServes looks for proof that an internal topic exists. A broker can't be a coordinator without the topic, so anyServes
+// asks the nodes whether they coordinate any of the keys. It also asks them to list their groups or transactions.
 //
 // anyServes calls onConclusive as soon as it knows enough, which is often before all nodes have responded. The caller can
 // use that to stop waiting for slow brokers.
@@ -227,8 +227,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// One broker is enough to decide. If it serves a key, the topic exists. If it returns an empty list of keys, the check
-		// ends without such proof. A broker that doesn't support or allow listing counts as returning an empty list.
+		// The caller need not wait for the other brokers once this one has shown that the topic exists. An empty list of keys
+		// is also accepted as final, and so is a broker that doesn't support or allow listing.
 		if serves.Load() || hasList.Load() {
 			onConclusive()
 		}
@@ -244,9 +244,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a [request] that probes the keys at one broker, until *serves is true or the keys run
-// out. The request sets *serves if the broker serves or is loading a key. Its result maps the keys that ACLs
-// denied to their error codes.
+// probeUntil returns a [request] that asks one broker whether it coordinates any of the keys. If so, the request stores
+// true in *serves and stops early. The request's result holds the error code of each key for which access was denied.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

@@ -250,15 +250,15 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks an old broker whether it has an authorizer, because old Metadata versions don't show what ACLs
-// hide. Without an authorizer nothing is hidden, so the view records that coordsvc may see everything, and [Hidden] topics
-// become [Missing].
+// checkAuthorizer asks an old broker whether the cluster uses ACLs, because old Metadata versions don't show coordsvc's
+// permissions. If the cluster has no authorizer, the view records that coordsvc may see everything.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
+	// Before Metadata v10, a topic that doesn't exist looks the same as one that ACLs hide.
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
 
-	// Skip the request if Metadata has already told us enough. From v8 on, Metadata shows coordsvc's permissions. But before
-	// v10, a topic that looks denied may really be missing, so such a topic still needs the check.
+	// From v8 on, Metadata shows coordsvc's permissions. DescribeAcls is then needed only to tell a missing
+	// topic from a hidden one.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
@@ -280,6 +280,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	view.SeesAllGroups = true
 	view.unrestricted = true
 	for i := range view.Topics {
+		// Without ACLs, nothing can hide a topic. So a topic that Metadata left out doesn't exist.
 		if view.Topics[i].State == Hidden {
 			view.Topics[i].State = Missing
 		}
@@ -356,9 +357,9 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// Pass the API call's own context, not one that several calls share. In a ZooKeeper cluster, DescribeConfigs gets only
-// half of the time left in ctx, because it hangs during a ZooKeeper outage (see [describeInTime]). The other half lets the
-// API call report the outage.
+// The deadline of ctx must be that of the API call, so don't pass a context that several calls share.
+// DescribeConfigs hangs during a ZooKeeper outage, and [describeInTime] uses the deadline to give up while
+// the call can still report the outage.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()
@@ -401,7 +402,7 @@ func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]
 		switch {
-		// Skip a topic that coordsvc failed to confirm as missing, because it already has a [Gap] (see [View.correctMissing]).
+		// If t.unconfirmed is set, [View.correctMissing] has already added a [Gap] for the topic, so don't add a second one.
 		case t.State == Hidden && t.unconfirmed == nil:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.needsExistenceCheck && view.configsFailure.Failed { // the topic may simply not exist, so don't blame an ACL

@@ -81,12 +81,11 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker. The pool normally verifies which
-// broker is behind each address, but pauses those checks after a failure (see [pool.Cluster.IDsPaused]). During the pause,
-// a broker with an unverified address counts as not checked, even if it seemed to respond.
+// distrustUnidentified discards responses that may have come from the wrong broker. An advertised address can be wrong, so
+// the pool verifies each address by asking the broker there for its id.
 //
-// On some Kafka-compatible systems, no address is verified. In that case, only the brokers that have rejected requests for
-// their own partitions count as not checked.
+// When a request for an id fails, the pool stops verifying addresses for a while (see [pool.Cluster.IDsPaused]).
+// distrustUnidentified acts only during that pause.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -94,7 +93,8 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// Normally, doubt every unverified broker. But if no address at all is verified, that would discard every response.
+		// On some Kafka-compatible systems, no address is ever verified, and we don't want to distrust every broker there. So
+		// if none is verified, distrust only a broker that rejects requests for its own partitions.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -132,13 +132,14 @@ func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	// a server that serves keys without showing their internal topic (see [Unlisted]).
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 
-	// The address check starts from a list of the broker's keys, so Kafka must be able to list this type of key.
+	// [Inspector.findAddressProblem] recognizes a broker by the groups or transactions that it lists. Share
+	// keys can't be listed.
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem returns a problem if it can prove that the node's address leads to another broker, and otherwise nil.
-// The last argument holds the keys that the broker at this address has listed. A broker lists only the keys that it
-// coordinates, so looking them up reveals which broker it is (see [pool.Lease.Identify]).
+// findAddressProblem checks whether the node's address leads to the wrong broker. Pass the keys that were listed at that
+// address. A broker lists only its own keys, so their coordinator is the broker that really responded (see
+// [pool.Lease.Identify]). The result is nil if the address is right or the check is inconclusive.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -150,8 +151,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Check the broker's address in two cases: before we accept the list as complete, and when the broker refuses partitions
-	// that it leads. Such refusals are typical of a wrong address.
+	// A list of keys that looks complete may have come from the wrong broker, so check the address. Also check it if the
+	// broker rejected requests for its own partitions (unserved), which is a typical sign of a wrong address.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -199,8 +200,8 @@ func (t *Topic) dropDuplicateLists(all []Keys) {
 			continue
 		}
 
-		// Among identical lists, prefer to keep the one from the likely owner: the broker that leads the first
-		// key's partition.
+		// If two brokers seem to have returned the same keys, one list is a duplicate. The keys probably belong to the leader
+		// of the first key's partition, so never discard that broker's list.
 		leader := kafkawire.NoNode
 		if p := t.Of(list[0].ID); p != nil {
 			leader = p.Leader

@@ -15,9 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read fetches the view. Nil means [Inspector.bareView]. To keep the view fresh, the function must not reuse a Metadata
-	// request that was sent before the time in its last argument. currentView skips the function if the first Metadata
-	// response already gave an up-to-date view.
+	// read fetches the view. Nil means [Inspector.bareView]. To keep the view fresh, read must not reuse a Metadata request
+	// that was sent earlier than the time "began". It is not called if the first Metadata response already gave an
+	// up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -48,10 +48,10 @@ const (
 // returns stale Metadata. currentView avoids such brokers in these steps:
 //
 //  1. It asks any broker for the list of brokers.
-//  2. It asks several brokers for their own lists (the roll call, see view_rollcall.go). Those that respond and appear
-//     in all lists count as up to date, and are called sources.
-//  3. It reads the view from one source, and usually the state of the quorum in parallel (see quorumFor).
-//  4. It drops any source that the quorum shows to be behind, and then reads the view again if a source is left.
+//  2. It asks several brokers for their own lists (the roll call, see view_rollcall.go). A broker that responds and is
+//     on every list counts as up to date, and is called a source.
+//  3. It reads the view from one source. In parallel, it may read the state of the quorum (see quorumFor).
+//  4. If the quorum shows that a source is behind, it reads the view again from a remaining source, if there is one.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
 	first, err := i.askFirst(ctx, plan.types)
@@ -94,8 +94,8 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned gets a view of the cluster, and calls plan.complete to add further facts. The time argument says how fresh
-// the view must be (see viewPlan.read).
+// readPlanned gets a view of the cluster, and calls plan.complete to add further facts. The time "began" is passed on to
+// plan.read, which must not reuse an older Metadata request.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -139,18 +139,17 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
-// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. The caller must run that check
-// later through [Inspector.Complete], where it overlaps with other requests and so saves round trips.
+// completeForVerdict is like completeView, but doesn't double-check the internal topics that seem to be missing. The
+// caller must run the double-check later through [Inspector.Complete], where it shares round trips with other requests.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes checks whether the view shows that ACLs don't restrict coordsvc. If so, it lets [Inspector.probeIfAllowed]
-// send all keys at once, which saves a round trip. By default, probeIfAllowed tries a single key first, because Kafka logs
-// every key that ACLs deny.
+// allowProbes saves a round trip if the view shows that ACLs don't restrict coordsvc. It then lets
+// [Inspector.probeIfAllowed] send all keys at once. By default, probeIfAllowed tries a single key first, because Kafka
+// logs every key that ACLs deny.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

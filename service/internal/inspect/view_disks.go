@@ -30,9 +30,8 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting examines the listed brokers whose replicas are all offline. With ZooKeeper, that can mean a restart or a
-// failed disk, so findRestarting asks each broker and adds it to view.restarting or view.lostDisks. With KRaft,
-// findRestarting does nothing.
+// findRestarting tells a restart from a failed disk. With ZooKeeper, both can leave a broker in Metadata's broker list
+// with all its replicas offline. findRestarting adds each such broker to view.restarting or view.lostDisks.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -46,8 +45,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	// Blame the disk only if the broker's own Metadata agrees that one of its replicas is offline.
 	confirmed := each(suspects, func(node int32) bool {
-		// If the request fails, assume that the broker is restarting. This can't make the cluster look healthier than it is,
-		// because the broker's replicas still count as offline.
+		// A failed request yields false, so the broker counts as restarting. A wrong guess can't make the cluster look
+		// healthy, because the replicas count as offline after a restart and a disk failure alike.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

@@ -106,12 +106,11 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // network, quorumFor adds twice the duration of the call's first Metadata request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. Unless use is quorumAlways,
-// it returns nil without asking if the first Metadata response suggests that Kafka would deny the request, or that the
-// cluster is Redpanda.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It returns nil if it skips
+// the request, which it never does in the mode [quorumAlways].
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs DESCRIBE on CLUSTER, the same permission that lets coordsvc see all groups. Treat Redpanda like a
-	// cluster that would deny the request.
+	// Avoid a request that Kafka would deny. DescribeQuorum needs DESCRIBE on CLUSTER, and SeesAllGroups shows whether
+	// coordsvc is known to have that permission. Skip the request for Redpanda too.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -131,8 +130,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// roll.sources lists the up-to-date brokers. Start with the second one, because the call is already reading Metadata
 	// from the first, and another request there would need another connection.
 	sources := rotate(roll.sources, 1)
-	// Until the cluster is known to use KRaft, it may be migrating from ZooKeeper. [Quorum.checkMigration] then tests the
-	// quorum, but that doesn't work on the broker that Metadata names as the controller. So ask that broker last.
+	// The cluster may be in the middle of a migration from ZooKeeper to KRaft. [Quorum.checkMigration] can't test the quorum
+	// through the broker that Metadata names as the controller, so ask that broker last.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -180,12 +179,12 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
 // requireQuorum marks a skipped check of the controller quorum as failed if some broker supports DescribeQuorum. The check
-// can be skipped during a migration to KRaft, when coordsvc asks a broker that doesn't support the API yet.
+// can be skipped during a migration to KRaft, when coordsvc asks a broker that doesn't support the API yet. Call
+// requireQuorum after gathering the other facts, so that the pool has had time to connect to the brokers.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 
-	// quorumDescribers knows only the brokers that the pool has connected to. To give the pool time to connect, callers must
-	// gather the other facts before they call requireQuorum.
+	// quorumDescribers returns the brokers that support DescribeQuorum, among those that the pool has connected to.
 	if wasSkipped && i.quorumDescribers() != nil {
 		view.Quorum = &Quorum{NotSeen: Cause{Text: "no broker that supports DescribeQuorum responded in time", Failed: true}}
 	}
@@ -202,12 +201,14 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, not counting the time to
-// get the first connection. The clock keeps running if a request times out and another soon follows. That is because
-// concurrent API calls share these requests, so one call may have to wait for several in a row.
+// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered. API calls share these
+// requests, so one call may wait for an earlier call's request to time out, and then for its own. The clock therefore
+// keeps running from a timeout to a prompt retry.
 type quorumWait struct {
-	mu           sync.Mutex
-	inFlight     int
+	mu       sync.Mutex
+	inFlight int
+	// The field since is when the wait began, not counting the time to get the first connection. The field ended is when the
+	// last request finished.
 	since, ended time.Time
 	refusal      error // the error of the last response, if it shows that the quorum has no leader
 	refusedAt    time.Time
@@ -233,7 +234,8 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 			w.since = w.ended
 		}
 
-		// Only a response changes w.refusal. A timeout or a lost connection doesn't show that the quorum has a leader again.
+		// When a broker answers that it can't reach a quorum leader, remember that error in w.refusal until a broker answers
+		// otherwise. A timeout or a lost connection is not an answer, so neither clears the error.
 		_, hasErrorCode := errors.AsType[codeError](err)
 		switch {
 		case showsNoLeader(err):
@@ -270,8 +272,8 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 // isIdle reports whether coordsvc is not waiting for the controller quorum. A request that is sent while w is idle begins
 // a new wait, and resets w.since. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// If the last request did not time out, w.since equals w.ended, and the wait is over. If it did, the wait lasts for
-	// another minSilence, so that a prompt retry keeps the clock running.
+	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w stays
+	// busy for minSilence after a timeout. After any other result, w.since equals w.ended.
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 

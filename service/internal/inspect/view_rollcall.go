@@ -25,8 +25,8 @@ type rollCall struct {
 	mayAsk  func(int32) bool    // which brokers may be asked; nil allows all
 	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
 	latency latency
-	// sources are the brokers whose metadata is up to date (see chooseSources and dropBehind), in random order. The one that
-	// sent the call's first Metadata response comes last, because it may still be busy with an earlier request.
+	// sources are the brokers whose metadata is up to date, in the order in which to ask them (see chooseSources and
+	// dropBehind).
 	sources []int32
 	// view is the [View] built from the call's first Metadata response. It is nil if that response may be out of date (see
 	// chooseSources).
@@ -88,18 +88,18 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. A failed request, or a list
-// that differs from the call's first Metadata response, is a sign of a fault. extendRollCall then also asks the rest of
-// the cluster (see [Inspector.askForLists]).
+// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If the replies suggest a fault,
+// it asks the rest of the cluster too.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
+	// A failed request suggests a fault, and so does a broker list that differs from the first one that the call received.
 	if !r.isUnanimous() {
 		i.askForLists(ctx, r, r.first.nodes)
 	}
 }
 
-// askForLists asks the given brokers which brokers they list in Metadata, waits briefly, and records the replies in r. It
-// skips a broker that was already asked, that r.mayAsk rejects, or that the call's first Metadata response didn't list.
+// askForLists requests the broker list from each of the given nodes, waits briefly, and records the replies in r. It skips
+// nodes that were already asked.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -196,6 +196,8 @@ func (r *rollCall) chooseSources() {
 		}
 	}
 	rand.Shuffle(len(sources), func(a, b int) { sources[a], sources[b] = sources[b], sources[a] })
+	// Put the broker that sent the call's first Metadata response at the end of the shuffled list. That broker may still be
+	// working on an earlier request.
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
@@ -203,8 +205,7 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// A reply that equals the list from the first Metadata response can't rule out any node, because that list has all the
-		// given nodes.
+		// The nodes to filter all come from the list in r.first. An identical list would remove none of them, so skip it.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })

@@ -30,9 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses chooses the brokers to ask in the second round of the check for stale metadata. It normally returns those
-// that matter to the call (plan.concerned). It returns every listed broker if the view or the quorum shows a sign of a
-// fault, such as a lagging voter.
+// laterWitnesses chooses more brokers to ask for their broker lists, once the call has read the view and the quorum's
+// state. If either shows a fault, such as a lagging voter, it chooses all listed brokers. Otherwise it chooses those that
+// plan.concerned names, such as the replicas of a key's partition.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
