@@ -31,14 +31,14 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns a hint to check that lagging followers can connect to their leader. It applies if one of the given
-// brokers lags behind a single leader, and another follower also lags behind only that leader. Otherwise Advice returns
-// "". The hint begins with a space, so that it can be appended to other advice.
+// Advice returns a hint to check that the given lagging brokers can connect to their leader, or "" if no single leader
+// looks at fault. The hint begins with a space, so that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {
 		lost := l[node]
 		alike := all.Where(func(other int32) bool { return slices.Equal(l[other], lost) })
+		// Suspect a leader only if at least two followers lag behind that leader and no other.
 		if len(lost) != 1 || len(alike) < 2 {
 			continue
 		}

@@ -28,8 +28,8 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts holds the advice for each remedy, worded for one broker and for several. The texts that begin with "If" are
-// printed after the advice to start the broker.
+// remedyTexts holds the advice for each remedy, worded for one broker and for several. A text such as "If broker 2 is
+// already running, ..." is a follow-up: [Outage.repairs] puts "Start broker 2" before it.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -68,12 +68,13 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that the operator should bring back. It leaves out the ignored nodes (from --ignore-broker),
-// unless their state is BrokerSilent.
+// Outage returns the nodes that the operator should bring back. A node that the user named in --ignore-broker doesn't
+// count as down or as cut off from the controllers.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
-	// Keep an unresponsive (silent) broker even if it is ignored. Kafka still lists it, so it can still hold up partitions.
+	// Silent includes even the brokers named in --ignore-broker. Kafka still lists these unresponsive brokers, so their
+	// partitions may be stuck waiting for them.
 	return Outage{
 		Down:        e.In(BrokerDown).Without(ignored),
 		Silent:      e.In(BrokerSilent),
@@ -108,8 +109,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] includes the steps for stopped controllers and for brokers that are cut off
-// from the controllers. Callers use it to avoid repeating those steps.
+// CoversAll reports whether [Outage.Advice] also deals with stopped controllers and with brokers that are cut off from the
+// controllers. If so, callers need not repeat that advice. Advice includes those repairs when it has to put them before
+// the restart of an unresponsive broker.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -182,9 +184,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. A broker that is
-// missing from Metadata may seem to be cut off from the controllers. But if it keeps up, it has probably just been
-// unfenced, and the other brokers don't know yet.
+// HearsAll reports whether the controller quorum hears from all the given brokers, meaning that they keep up with its
+// metadata log. Callers use it before they blame the network for a broker that is missing from Metadata. A missing broker
+// that keeps up has probably just been unfenced, and the other brokers' metadata doesn't show the change yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

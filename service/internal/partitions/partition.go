@@ -85,9 +85,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. Kafka 2.0 to 2.6 also returns
-		// this error for a dead leader. So trust the error only from a newer broker (Metadata v10 or later), or if an in-sync
-		// replica is online.
+		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. However, Kafka 2.0 to 2.6
+		// also returns this error for a dead leader. So before Metadata v10, assume a live leader only if an in-sync replica
+		// is online and so able to lead.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -136,9 +136,8 @@ const (
 // after the stop, and the partition's [Fate]. The leader is [kafkawire.NoNode] if there is none or if it is not known.
 // minInSync is the topic's min.insync.replicas, or 0 if that value is not known.
 //
-// The result is exact for the state that Metadata shows, provided that the cluster has a controller and
-// [Partition.OrderUnknown] is false. It assumes that no unclean election happens. If the cluster may have no controller,
-// use [Partition.IfStoppedNow].
+// IfStopped assumes that the cluster has a working controller, and that no unclean election happens. If the controller may
+// be down, use [Partition.IfStoppedNow]. On Kafka 0.10, the next leader is only a guess (see [Partition.OrderUnknown]).
 func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, fate Fate) {
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
