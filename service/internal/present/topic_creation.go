@@ -17,8 +17,8 @@ func CannotCreate(e *inspect.Explanation) string {
 
 // creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
-	// NoOffsetsTopic was set when the topic seemed to be missing, but coordsvc may have learned more since, so check the
-	// state again. For example, some Kafka-compatible servers serve groups although their Metadata omits the topic.
+	// Some Kafka-compatible servers serve groups although their Metadata omits the topic. coordsvc may find that out after
+	// it has set NoOffsetsTopic, so check that the topic still counts as missing.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
