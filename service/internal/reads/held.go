@@ -35,8 +35,8 @@ type (
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 
-	// Give the call's Kafka requests a lower priority than coordinator lookups. Keep the cancel function, to abort the call
-	// if a response would exceed the memory limit. An [Optional] read doesn't abort the call.
+	// The call's Kafka requests give way to coordinator lookups, which are more urgent. c.cancel lets [call.refuse] abort
+	// the call if a response that the call needs would exceed the memory limit.
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
@@ -121,12 +121,12 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Count only the bytes that were just denied, to begin with. The estimate must not be too high, because if it exceeds
-	// the memory limit, the client is told that a retry is pointless.
+	// Need estimates how much memory a retry of the call would take. If Need exceeds the limit, the client is told not to
+	// retry, so the estimate must not be too high. Start with the size of the allocation that just failed.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 
-	// If this call is the only one that holds memory, add its bytes to Need, because a retry would need them too. Otherwise
-	// leave them out: other calls can change the order of this call's reads, so a retry might hold less at once.
+	// If this call alone holds all the memory in use, a retry would need those bytes again, so add them. A call that
+	// competes with others is less predictable: its retry might read in a different order, and hold less at once.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -14,9 +14,9 @@ import (
 // normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared for urgent calls such as ok-to-stop. It runs its own reads, and counts separately toward
-	// maxLargeResults. An urgent call switches to it while a list call (see [ForList]) holds a large result for the same ID.
-	// Otherwise list calls that are stuck on a hung broker could use up the limit and block urgent calls.
+	// bypass is a second Shared, which keeps urgent calls such as ok-to-stop from waiting behind list calls (see [ForList]).
+	// List calls that are stuck on a hung broker keep their large results, and at maxLargeResults no new read can start.
+	// bypass has its own quota of large results.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -65,8 +65,8 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that the result of a finished read can still be shared. Keeping the result helps a call
-	// that began before the read, but was busy with other requests until the read was over.
+	// keepFor is the longest time that a finished read's result stays available for sharing. Of two calls that begin
+	// together, one may be held up by other requests, and ask for the data only after the read has finished.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults limits how many large copies of the same data, such as one broker's groups, a [Shared] keeps in
@@ -89,9 +89,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to ListKeys or ListPartitions. These calls can hold large results for a long time, and a
-// [Shared] delays new reads while too many large results are held. The mark lets other calls, such as ok-to-stop, avoid
-// that delay (see Shared.bypass).
+// ForList marks ctx as belonging to a list call, that is, ListKeys or ListPartitions. A list call can hold a large result
+// for a long time, which can delay new reads of the same data. The mark tells [Shared.Get] to keep that delay away from
+// unmarked calls, such as ok-to-stop (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the given
@@ -104,6 +104,8 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	}
 
 	isList := ctx.Value(listKey{}) != nil
+	// List calls may keep their large results for a long time, which can delay new reads. Send other calls to s.bypass, so
+	// that they avoid this delay.
 	if !isList && s.heldByLists(id) {
 		return s.bypass.Get(ctx, id, began, read)
 	}
@@ -137,8 +139,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// Blame the shared read's longest delay, such as a wait for memory, if it explains at least half of the call's wait.
-	// Otherwise record the general cause SharedRead.
+	// w is the longest holdup within the read, such as a wait for memory. If w is too short to explain even half of the time
+	// that the call lost, record the general cause SharedRead instead.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -175,8 +177,8 @@ func (s *Shared[ID, T]) heldByLists(id ID) bool {
 	return s.listSlots[id] > 0
 }
 
-// waitsForMemory reports whether r is waiting to start only because earlier large results for id are still in use (see
-// maxLargeResults).
+// waitsForMemory reports whether the limit maxLargeResults is all that keeps the read r from starting. The read must then
+// wait until other calls release an earlier copy of the same data.
 func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -279,8 +281,8 @@ func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	}
 }
 
-// keepRunning reports whether a read for id is waiting to start. If no read is waiting, keepRunning removes id from
-// s.running, and the goroutine in [Shared.run] must then return.
+// keepRunning reports whether the goroutine in [Shared.run] has another read to perform for id. If not, keepRunning
+// records the goroutine as stopped, so the goroutine must return.
 func (s *Shared[ID, T]) keepRunning(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -301,8 +303,8 @@ func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget stops further calls from sharing a result. The read is identified by id and by its start time, so that a newer
-// result for the same id stays available.
+// forget stops sharing the result of the read for id that started at the given time. If a newer read has taken its place,
+// forget does nothing.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
