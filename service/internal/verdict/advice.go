@@ -39,14 +39,14 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice. The argument lists the reasons that are reported together with r, because
-// they affect which --ignore flags to suggest.
+// stepsAmong returns r's advice as a list of steps. Pass all the reasons that are reported together with r, because they
+// affect which --ignore flags the advice suggests.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
 	}
 
-	// If the operator should stop fewer nodes anyway, don't offer any --ignore flag as a way to accept the risk.
+	// If any reason tells the operator to stop fewer nodes at once, give only the remedy, and suggest no --ignore flag.
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
 		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
@@ -117,8 +117,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// t.obstacle is only the worst obstacle among the topics, so "3 topics have only one replica" could be false. Use more
-	// general words if there are several topics.
+	// With several topics, oneReplica means only that the worst of them has a single replica. The others may have more, so
+	// use words that don't give a number of replicas.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

@@ -16,8 +16,8 @@ type damage struct {
 
 	noListener, lagging tally
 	// These fields count the stuck partitions, separately for internal topics and user topics. A partition is stuck if its
-	// leader or an in-sync follower has failed, but Metadata doesn't show the failure yet. That lasts at least as long as
-	// the controller quorum is down.
+	// leader or an in-sync follower has failed, but Metadata doesn't show the failure yet. While the controller quorum is
+	// down, Kafka can't record the failure, so the partition stays stuck.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
@@ -52,9 +52,8 @@ func (d *damage) fails() bool {
 // IsOutage reports whether coordsvc knows of a current failure: a partition that doesn't work, or a controller quorum or
 // ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
-	// Report no outage with a Safe verdict, because any failure was then ignored or doesn't matter to this
-	// check. Also report none if the bootstrap addresses lead to different clusters (Mixed), because the facts
-	// may describe the wrong cluster.
+	// A Safe verdict means that any failure is excluded by an --ignore flag, or doesn't matter to this check. Mixed means
+	// that the bootstrap addresses lead to different clusters, so a failure may belong to the wrong cluster.
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
 	}

@@ -35,9 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether unreadable topic configs leave the verdict in doubt. The argument says why coordsvc could
-// not read them. The configs always matter if a broker stops, but the health check is-whole can often do without them (see
-// [inspect.Facts.HealthNeedsConfigs]).
+// needsConfigs reports whether the verdict is in doubt after a read of topic configs has failed with the given cause. A
+// check for stopping brokers always needs the configs. The is-whole command, which only checks the cluster's health, needs
+// them in fewer cases (see [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -66,14 +66,14 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether a fact that one broker failed to return (see [inspect.Facts.Unread]) matters enough to make
-// the verdict Unknown. It returns false if that broker doesn't respond at all, because a separate rule (brokerSilent)
-// handles that case.
+// needsFact reports whether the gap makes the verdict Unknown. The gap is an entry of [inspect.Facts.Unread], and
+// describes a request that failed on one broker.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
 
 	switch {
+	// A broker that doesn't respond at all is left to a separate rule, brokerSilent.
 	case !s.broker(node).Responds(), isSlowBystander:
 		return false
 	case gap.Kind == inspect.GapServing:

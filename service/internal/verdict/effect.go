@@ -40,8 +40,8 @@ func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 // listener.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
-// neverWorks reports whether writes would fail even with all replicas in sync. That is the case if the partition has too
-// few replicas, or if its leader doesn't have the listener through which coordsvc connects to Kafka.
+// neverWorks reports whether writes would fail even with all replicas in sync. One cause is too few replicas. The other is
+// a leader that lacks the listener that coordsvc uses (p.Hidden), so that clients of that listener find no leader.
 func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.needed() }
 
 // needed returns how many in-sync replicas the partition needs for a write.
@@ -95,8 +95,8 @@ func (s *Stop) removesInSync(p *placement) bool {
 // inSync reports whether the node counts as an in-sync replica of p. Being in the ISR is not always enough, because a dead
 // broker stays there for a moment.
 func (s *Stop) inSync(p *placement, node int32) bool {
-	// Assume that a broker missing from Metadata is dead, but only with ZooKeeper. With KRaft, the broker may just lack the
-	// listener that coordsvc uses.
+	// With ZooKeeper, a dead broker leaves Metadata's broker list a moment before it leaves the ISR. With KRaft, an unlisted
+	// ISR member may well be alive, because Metadata lists only the brokers that have the listener that coordsvc uses.
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
 }
@@ -110,18 +110,19 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the out-of-sync replicas that the operator should wait for. It leaves out those on stopping or ignored
-// brokers. It normally also leaves out replicas that a reassignment is still copying, because a copy may take hours. See
-// [Stop.blocksMove] for the exception.
+// awaited returns the out-of-sync replicas that the operator should wait for. Replicas on stopping or ignored brokers
+// don't count.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
+		// A reassignment may take hours to fill a new replica, so don't wait for one. A reassignment that is stuck still
+		// counts (see [Stop.blocksMove]).
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
 		return !s.stops(node) && !isCopying
 	})
 }
 
-// blocksMove reports whether a reassignment to the given broker counts as stuck. It does if the command is is-whole, the
-// broker is known not to be running, and --ignore-broker doesn't name the broker.
+// blocksMove reports whether a reassignment to the given broker is stuck because that broker is not running. Only the
+// is-whole command reports this problem, and --ignore-broker suppresses it.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -143,9 +144,8 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether the planned stop may be for a disk repair, because a stopping broker has a replica
-// of p on a failed disk. The repair requires stopping that broker, so the verdict must not refuse the stop
-// just because p is already failing.
+// repairs reports whether a stopping broker has a replica of p on a failed disk. The operator has to stop that broker to
+// repair the disk, so the verdict must not refuse the stop just because p is already failing.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is a problem that waiting can't fix, such as a replication factor of 1, or too many brokers stopping

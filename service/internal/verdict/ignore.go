@@ -56,23 +56,23 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether p has no leader, and has a replica that the operator hasn't given up on with
-// --ignore-broker (see [Stop.isGone]). This matters only to the "is-whole" command, so for "ok-to-stop" the
-// result is false.
+// awaitsLeader reports whether the is-whole command must wait for p to get a leader. It need not wait if --ignore-broker
+// has written off every replica of p (see [Stop.isGone]). For ok-to-stop, the result is always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable overrides --ignore-broker when a partition can't get a leader without the ignored brokers (see
-// [Stop.awaitsLeader]). It adds these brokers to s.indispensable, so that the advice still says to start them.
+// noteIndispensable records the ignored brokers that the advice must still tell the operator to start. For example, a
+// leaderless partition has replicas on brokers 1 and 2, and only broker 1 was in sync. Broker 1 must then come back,
+// despite --ignore-broker 1.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
 	}
 }
 
-// abandoned returns the brokers that the operator has given up on with --ignore-broker, so that the advice doesn't say to
-// start them. An ignored broker is not abandoned if a partition can't get a leader without it (see s.indispensable).
+// abandoned returns the brokers that the advice should not tell the operator to start. These are the brokers in
+// --ignore-broker, minus those that a leaderless partition still needs (s.indispensable).
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

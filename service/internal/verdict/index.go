@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics is a shortcut for stopping a single broker. Resilient topics can safely lose any one broker, so it
-// adds their precomputed totals to s.Topics instead of checking them one by one. It does nothing unless
-// [Judge.IndexByBroker] has been called.
+// addResilientTopics saves work when a single broker stops. A resilient topic can safely lose any one broker, so it needs
+// no check of its own. [Judge.IndexByBroker] has counted these topics and their partitions in advance, and
+// addResilientTopics adds the counts to s.Topics.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return

@@ -38,8 +38,9 @@ type matcher struct {
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for [matcher.match]. matching[n] holds the names that fit the pattern so far if its stars
-	// match n characters in total. For example, after "a*c", matching[2] holds the names whose beginning fits "a??c".
+	// matching is scratch space for [matcher.match], which reads a pattern from left to right. It holds the names that can
+	// still match, indexed by how many of their characters the stars have consumed. For example, after "a*c" the name "axyc"
+	// is in matching[2], because the star consumed "xy".
 	matching []nameSet
 }
 
@@ -105,9 +106,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch updates matcher.matching for a "*" in the pattern. A star can stand for any number of characters,
-// so stretch copies each name to all higher indexes. For example, a name in matching[1] is added to
-// matching[2], matching[3] and so on.
+// stretch handles a "*" in the pattern. matching[n] holds the names that can still match after the stars have consumed n
+// characters. The new star can consume any number more, so each name in matching[n] is added to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -116,13 +116,13 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow updates matcher.matching for a pattern character other than "*". It removes the names whose next character
-// doesn't fit, and reports whether any name is left.
+// narrow handles one pattern character other than "*". matching holds the names that fit the pattern up to that character.
+// narrow removes those that don't fit this character too, and reports whether any name is left.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 
-	// If the stars so far stand for n characters, the pattern character must appear n places further to the right. having[n]
-	// holds the names that have the character in that place.
+	// For each n, having[n] holds the names that have the right character in the right place if the stars have consumed n
+	// characters. For example, with the pattern "a*c" and n = 2, "c" must be a name's fourth character.
 	for n, names := range having[:len(matching)] {
 		matching[n] &= names
 		remaining |= matching[n]

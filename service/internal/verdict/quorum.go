@@ -42,17 +42,17 @@ func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
 
-	// Kafka needs the quorum to move leaders off a stopping broker. So if the quorum is already down, --ignore-quorum
-	// applies only to stopping dedicated controllers, which host no partitions.
+	// Kafka needs the quorum to move leaders off a stopping broker, so --ignore-quorum can't excuse a quorum that is already
+	// down. Dedicated controllers host no partitions, so the flag still works if only they stop (readsTopics is then false).
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority is the quorum check that remains when --ignore-quorum is set, and must be called only then. It returns a
-// reason against stopping a broker if the quorum has already lost its majority, although it still has a leader. Without a
-// majority, Kafka can't move partition leaders.
+// lostMajority returns a reason against stopping a broker if the controller quorum still names a leader, but too few
+// voters keep up to form a majority. Kafka then can't move partition leaders, so even --ignore-quorum doesn't allow the
+// stop. Call lostMajority only if that flag is set.
 func (s *Stop) lostMajority() *Reason {
-	// Report nothing if --ignore-quorum applies, for example because the quorum still works. Also report nothing if the
-	// voters are unknown, because coordsvc then can't tell whether the majority is lost.
+	// skipsQuorum is false here only if the quorum is already down. To blame a lost majority for the outage, coordsvc must
+	// also know the voters.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 // resizes returns what coordsvc has found out about changes to the partition counts of the internal topics. Restarting a
 // broker after such a change loses offsets or transaction state. The result is nil if the verdict doesn't need this check.
 func (s *Stop) resizes() []inspect.Resize {
-	// --ignore-topic deliberately doesn't turn this check off. With that flag, the operator accepts a temporary outage of a
-	// topic, but not the loss of offsets or transaction state.
+	// A separate flag, --ignore-partition-count, skips this check. --ignore-topic is deliberately not enough, because it
+	// accepts only a temporary outage.
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
 	}

@@ -222,7 +222,7 @@ func (r *Report) action(lead Reason) string {
 		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
-	// The headline's problem will go away by itself, so advise on a problem that needs the operator instead.
+	// The problem in the headline will go away by itself. Switch to the first problem that the operator has to fix.
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}

@@ -76,8 +76,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition that is at risk to the [tally] t, and reports whether waiting would help the partition. It also
-// records the cause in t: lagging replicas, a failed disk or an [obstacle] (a problem that waiting can't fix).
+// count adds an at-risk partition to the [tally] t, along with the cause, such as lagging replicas or a failed disk. The
+// result is true if the risk may pass by itself.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))

@@ -78,8 +78,8 @@ type Reason struct {
 	// verdict Unknown can be either, so the rule that creates it must decide. For all other verdicts, [Reason.complete] sets
 	// isFault to true.
 	isFault bool
-	// covers reports whether Reason.action already says what to do about a fact that coordsvc could not check. A client then
-	// need not show that fact separately. The function may be nil.
+	// covers is an optional function that keeps the output from repeating itself. Given a failed check (an [inspect.Gap]),
+	// it returns true if Reason.action already has advice about that check.
 	covers func(inspect.Gap) bool
 	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
@@ -227,9 +227,8 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons to mention in the report's message. These are the most severe of the real
-// problems in Kafka, which tell the operator more than a check that coordsvc could not make. If there is no
-// real problem, leading returns all reasons.
+// leading picks the reasons to mention in the report's message. Real problems in Kafka matter most to the operator, so it
+// picks the most severe of those. If coordsvc has found no real problem, leading returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
