@@ -10,9 +10,10 @@
 // clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
 // can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Some states have a transient fault, such as a quick restart of a broker. Such a fault exposes a wrong answer only with
-// the right timing, so REPEATS sets how many well-timed repetitions the drill needs. For example, "make drill SEEDS=24
-// REPEATS=20" runs seed 24, and restarts a broker at least 20 times. These seeds have a transient fault, by Kafka version:
+// Some seeds cause a transient fault, such as a quick restart of a broker. The fault can expose a wrong answer only if its
+// timing is right, so the drill repeats it until the timing has been right REPEATS times. For example, "make drill
+// SEEDS=24 REPEATS=20" runs only seed number 24, and restarts a broker at least 20 times. These seeds have a transient
+// fault, by Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -26,14 +27,14 @@
 //
 // Out of ten seeds:
 //
-//   - Two seeds cause a random outage, such as a dead broker, a failed disk or a lost quorum. Faults may come in pairs.
-//   - Two seeds cause a fault that usually still allows a broker to stop. The drill also tells coordsvc to ignore the
-//     faulty broker.
-//   - One seed kills the only dedicated controller, alone or with a broker.
-//   - One seed blocks a broker's request handlers. The service must raise the alert within a minute.
-//   - One seed makes a broker answer OffsetFetch late, often while another broker is dead.
-//   - One seed keeps a broker loading its logs.
-//   - Two seeds leave Kafka healthy. They either create and reassign topics, or disturb coordsvc's connections with a
+//   - Two select a random outage, such as a dead broker, a failed disk or a lost quorum. Faults may come in pairs.
+//   - Two select a fault in one broker, with topics that are meant to survive the stop of a second broker. The drill also
+//     tells coordsvc to ignore the faulty broker.
+//   - In one, the only dedicated controller is killed, alone or with a broker.
+//   - In one, a broker's request handlers are blocked. The service's metrics must reveal the fault within a minute.
+//   - In one, a broker answers OffsetFetch late, often while another broker is dead.
+//   - In one, a broker is kept busy loading its logs.
+//   - In two, Kafka stays healthy. The drill either creates and reassigns topics, or disturbs coordsvc's connections with a
 //     slow link, lost or late responses, resets or silent drops.
 //
 // Six out of sixty seeds replace the scenario above with a transient fault: a broker is killed and restarted at once, or
@@ -53,20 +54,20 @@
 //   - A coordinator must lead the key's partition, or the lookup must have a warning.
 //   - If coordsvc calls the cluster healthy, every broker must be up, every replica in sync, and every write must work.
 //   - After SAFE, the drill stops the broker. Writes must still work, and no record may be lost.
-//   - If coordsvc says that commits or writes fail, now or after a stop, the witness's commits or writes must fail.
+//   - If coordsvc says that commits or writes fail, now or after a stop, they must fail for the drill's own client.
 //   - A broker reported as down must have exited, or be hung and dropped by Kafka. All commands must name the same brokers.
 //   - A broker reported as starting must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
-//   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name coordsvc's own problem, such as a slow
-//     link. A single cut connection doesn't justify such an answer, because coordsvc must retry the request.
+//   - While Kafka is healthy, coordsvc needs a reason to answer UNKNOWN, return an error or advise against a stop. It must
+//     name a problem of its own, such as a slow link. A single cut connection is no excuse, because coordsvc must retry.
 //
-// Transient faults have a rule of their own. The faulty broker is the follower of a partition with two replicas, so that
-// partition's ISR shrinks to just the leader. While both other brokers report this ISR, coordsvc must not answer SAFE for
-// the leader, or say that the cluster is healthy. coordsvc gets a grace period of one second, because the ISR may shrink
-// while an answer is on its way.
+// Transient faults have a rule of their own. The drill watches a partition with two replicas, and restarts or pauses the
+// follower, which leaves only the leader in the ISR. While the two unaffected brokers report that ISR, coordsvc must
+// neither call the leader safe to stop nor call the cluster healthy. coordsvc gets a grace period of one second, because
+// the ISR may shrink while an answer is on its way.
 //
 // With unlucky timing, a transient fault tests nothing. So a repetition counts toward REPEATS only if both of these hold:
-//   - The polled commands answered SAFE or "healthy" before the fault, and again after the repair.
-//   - Each stalled call ended when those answers would have been wrong: the ISR had been shrunk for more than a second.
+//   - ok-to-stop and is-whole answered SAFE and "healthy" before the fault, and again after the repair.
+//   - The calls that the drill stalled on purpose all ended while the leader was alone in the ISR, after the grace period.
 package drill
