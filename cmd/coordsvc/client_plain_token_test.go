@@ -59,7 +59,8 @@ func TestWarningAboutSendingATokenUnencryptedNamesTheHTTPProxy(t *testing.T) {
 	require.Equal(t, 1, strings.Count(got.err, route), got.err)
 	require.NotContains(t, got.out, "unencrypted")
 
-	// A command that connects to Kafka directly must print the same warning for an unencrypted OAuth token endpoint.
+	// With OAuth, a command that connects directly to Kafka contacts a token endpoint. If that endpoint uses http://, the
+	// command must warn about it and name the proxy.
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +

@@ -36,8 +36,8 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// A metrics scrape doesn't check whether Kafka has an authorizer, and assumes that ACLs may be hiding topics. This
-// assumption must not make a later ListBrokers call suggest an ACL on a cluster without an authorizer.
+// A metrics scrape guesses that ACLs may be hiding topics, without asking Kafka, and the service caches that guess. A
+// later ListBrokers call must not rely on the guess, or it would suggest an ACL on a cluster that has no authorizer.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)

@@ -183,8 +183,8 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	return s
 }
 
-// forgetIdle waits a second, and then makes the firewall silently drop the connections that were idle during that time. It
-// waits because the pool assumes that a connection is alive for a second after each response.
+// forgetIdle makes the firewall silently drop the idle connections. It first lets them sit idle for a second, because the
+// pool doesn't test a connection that has just delivered a response.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)

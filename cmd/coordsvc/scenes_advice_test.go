@@ -76,8 +76,8 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 
 		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
 		for _, reason := range answer.GetReasons() {
-			// A reason must disappear if its own advice suggested the flag. --ignore-broker must also remove the reasons that
-			// list brokers.
+			// If a reason's advice suggested the flag, rerunning the command with the flag must have removed that reason. A
+			// rerun with --ignore-broker must also have removed every reason that lists brokers.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
 			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)

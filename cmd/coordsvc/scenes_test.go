@@ -303,9 +303,9 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether a test case asks to stop a whole rack, or broker 4 of the scene "no-listener",
-// which is missing from Metadata. ListPartitions has no verdict for these cases, because it judges only single brokers
-// that appear in Metadata.
+// hasNoPerBrokerVerdict reports whether ListPartitions has no verdict to compare with this test case. ListPartitions
+// judges the brokers in Metadata one at a time, so it has no verdict for a whole rack. It also has none for broker 4 of
+// the scene "no-listener", because Metadata doesn't list that broker.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene is a simulated cluster in which only one broker, or one kind of request, reveals a problem. If coordsvc
-// ignores the failure of that one request, it misses the problem, and TestSweep catches the wrong verdict.
+// An unevenScene is a simulated cluster with a problem that shows in only one broker's responses, or in only
+// one kind of response. TestSweep makes requests fail at random. If it hits the revealing request, coordsvc
+// must not conclude that all is well.
 type unevenScene struct {
 	base      string
 	changes   changes

@@ -56,9 +56,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. Keep it longer than the commands take, so that a run with
-// a fault lasts as long as a run without one. The length of a run can affect its results, because coordsvc reports some
-// problems, such as a wrong address, only after a while.
+// faultDuration is how long [playService] keeps a fault active. Keep it longer than the commands take, so that every run
+// lasts equally long, however much its fault slows the commands. Runs of different lengths can't be compared, because
+// coordsvc reports some problems, such as a wrong address, only after a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -129,7 +129,8 @@ func drawTargets() map[sweepTarget][]int {
 			target.command = commands[random.IntN(len(commands))]
 		}
 
-		// TestSweep uses the target's first number as the seed for choosing faults. Later numbers only count the runs.
+		// Add one entry for each run of this target. The entry is a random number, because TestSweep uses the first entry as a
+		// seed when it chooses the target's faults.
 		draws[target] = append(draws[target], random.Int())
 	}
 

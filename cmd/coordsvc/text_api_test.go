@@ -58,8 +58,9 @@ func fieldName(field protoreflect.FieldDescriptor) string {
 	return fmt.Sprintf("%s.%s", field.Parent().Name(), field.Name())
 }
 
-// text returns a string that contains the unsafe characters in a.odd. Its prefix, such as "F3F", identifies the field. The
-// variant is appended as a number, so that one field can have different strings.
+// text returns a string with unsafe characters to put in a response field. The string begins with a marker, such as "F3F"
+// for a.fields[3], so that a test can trace printed text back to its field. Pass different variants to get different
+// strings for one field.
 func (a *unsafeTextAPI) text(field string, variant int) string {
 	if !slices.Contains(a.fields, field) {
 		a.fields = append(a.fields, field)

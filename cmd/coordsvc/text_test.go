@@ -30,7 +30,8 @@ import (
 )
 
 // TestTextStaysText checks that the CLI and the console escape control characters, and that their JSON output keeps the
-// original values. It puts such characters into every string field of every response, so it also covers fields added later.
+// original values. It fills the responses' string fields with such characters by reflection, so it also covers fields
+// added later.
 func TestTextStaysText(t *testing.T) {
 	t.Parallel()
 	t.Run("terminal", func(t *testing.T) {
