@@ -490,9 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// Don't require any refused evictions, because often there are none. The API server itself retries a
-		// conflicting eviction after half a second. By then the first evicted Pod may have a ready replacement,
-		// so the budget allows the eviction.
+		// Count the refused evictions only for the report, because a correct drain often has none. When two evictions collide,
+		// the API server retries the second after half a second. By then the first Pod may have a ready replacement, so the
+		// disruption budget allows the second eviction.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
