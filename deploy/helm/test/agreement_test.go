@@ -213,8 +213,8 @@ func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
 	}
 
-	// Make one large test case from each config in "bases": add settings one by one, and keep those that coordsvc accepts.
-	// Leave out secrets.
+	// Build large valid configs. Start from each base config, try adding every setting that coordsvc has, and keep the
+	// additions that coordsvc accepts.
 	for _, settings := range bases {
 		for _, s := range tableSettings() {
 			more := with(t, settings, s.Path, validValue(s))

@@ -59,10 +59,11 @@ func TestHelmChartDoesNotSilentlyIgnoreBooleanOrNumericValues(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// The test also passes if Helm fails with an error that names the changed value. Schema errors write the path with
-				// slashes instead of dots. For a switch such as x.enabled, the error need only name x, because it may be about
-				// another value that x requires.
+				// Turning on a switch such as x.enabled can make Helm complain about another value that x requires. So look for
+				// just x in the error.
 				group := strings.TrimSuffix(path, ".enabled")
+				// An error that names the changed value also shows that the chart doesn't ignore it. Schema errors write the
+				// value's path with slashes instead of dots.
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
 				}
