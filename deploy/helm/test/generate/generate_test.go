@@ -279,8 +279,8 @@ func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			// Skip the nested fields of a Helm value that has a default, such as securityContext. The schema describes such a
-			// value as a whole.
+			// Check nested fields only for a value without a default. A value that has a default, such as securityContext, gets
+			// one description in the schema, and its fields need none.
 			if member["default"] == nil {
 				walk(at+"."+name, member)
 			}
