@@ -288,9 +288,9 @@ func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 	}
 }
 
-// The OAuth client may try twice: with its credentials in the header, and then in the body. The test's endpoint looks in
-// only one of those places, and otherwise answers "there is no client id". The client must report the more useful error,
-// from the attempt in which the endpoint found the credentials.
+// The OAuth client may send its credentials twice: first in the header, and then in the body. The test's endpoint reads
+// only one of these places, so the other attempt fails with a misleading error about a missing client id. The client must
+// report the real problem, which is the wrong scope or secret.
 func TestOAuthTokenErrorBlamesTheBadScopeOrSecretNotTheClientID(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
