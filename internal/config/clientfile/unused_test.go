@@ -147,8 +147,8 @@ func TestConfigProviderErrorsHideAPathOrVariableNameThatMayBeASecret(t *testing.
 	}
 }
 
-// A value that looks like a mistake, such as a password in quotes, must cause a warning. coordsvc must not correct a
-// suspicious password, because a real password can look like anything. It uses what Kafka's clients would use.
+// A value that looks like a mistake, such as a password in quotes, must cause a warning. A real password can look like
+// anything, so coordsvc must still use the password exactly as Kafka's clients would read it.
 func TestLikelyMistakesInAClientPropertiesFileCauseAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
