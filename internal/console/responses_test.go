@@ -18,9 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI is a fake console.API that fills its responses from one JSON object, and skips the fields
-// that a response type lacks. ListPartitions keeps only the first broker. ListClusters ignores the JSON, and
-// returns one reachable cluster.
+// A scriptedAPI is a fake console.API that lets a test write the API's responses as JSON. One JSON object serves for
+// several methods, because each response takes only the fields that its type has.
 type scriptedAPI struct {
 	console.API
 
