@@ -191,8 +191,8 @@ func revocationCases() map[string]revocationCase {
 		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
-		// In this case, OpenSSL rejects the certificate, because its distribution point covers only some revocation reasons.
-		// coordsvc accepts the certificate, because the CRL itself covers all reasons.
+		// Here coordsvc is more lenient than OpenSSL. The certificate says that its CRL covers only some revocation reasons,
+		// so OpenSSL rejects the certificate. coordsvc accepts it, because the actual CRL covers all reasons.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }
