@@ -15,12 +15,12 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - 15 dials for each connection that the pool may open: 5 attempts of 3 dials each. The backoff (at least 80, 160,
-//     320 and 640 ms) allows 5 attempts in a second, and negotiating API versions may take 3 dials. Each connection
-//     counts separately, because the pool can open several at once.
-//   - The dials to replace the lookup connections that were closed in the last second. The last argument is the number
-//     of those connections.
-//   - Another 15 dials, to replace connections that fail during metadata refreshes and pings.
+//   - 15 dials for each connection that the pool may open, because the pool can open several at once. The backoff (at
+//     least 80, 160, 320 and 640 ms) leaves time for 5 attempts in a second. Each attempt may need 3 dials to negotiate
+//     API versions.
+//   - The dials that replace closed lookup connections. The parameter named lost says how many were closed in the last
+//     second.
+//   - 15 more dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lost int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {

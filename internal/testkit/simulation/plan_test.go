@@ -25,8 +25,8 @@ type plan struct {
 	advertised advertised
 	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
 	malformed  bool          // calls may have malformed keys, which fail the whole request
-	// added is how many partitions each topic gains in Metadata responses at the time addedAt. No key maps to the new
-	// partitions, because real brokers also keep using the old partition count until they restart.
+	// At the time addedAt, Metadata starts to list extra partitions for each topic, and the field added says how many. No
+	// key maps to the extra partitions, because a real broker keeps using the old partition count until it restarts.
 	added   int
 	addedAt time.Duration
 
@@ -46,7 +46,8 @@ const (
 
 var advertisedNames = [...]string{"real", "refused", "silent", "none"}
 
-// A generation is a kind of broker, defined by its response to ApiVersions. Error 35 is UNSUPPORTED_VERSION.
+// A generation says which Kafka release or other product a simulated broker imitates. These brokers differ in how they
+// respond to ApiVersions. In the list below, error 35 is UNSUPPORTED_VERSION.
 type generation uint8
 
 const (
@@ -152,8 +153,8 @@ func newPlan(seed uint64) *plan {
 	return p
 }
 
-// authorizers chooses which brokers run without an authorizer. Such a broker allows every key, so the Finder may reuse one
-// key's result for other keys in the same partition. Pass a separate random source, so that the choices made here don't
+// authorizers decides for each broker whether it checks ACLs. The choice matters, because the Finder reuses one key's
+// result for other keys only if a broker allows every key. Pass a separate random source, so that these choices don't
 // affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
 	if p.malformed || odds(r, 0.4) {
@@ -164,8 +165,8 @@ func (p *plan) authorizers(r *rand.Rand) {
 		b.open = all || odds(r, 0.5)
 	}
 
-	// The Finder computes which keys are in the same partition, to reuse one result for all of them. Some runs make that
-	// computation wrong, by using a hash function other than Java's or by listing extra partitions in Metadata.
+	// The Finder reuses one result for all keys that it believes to be in the same partition. Some runs mislead it on
+	// purpose: the brokers hash keys differently from Java, or Metadata lists extra partitions.
 	p.truth.java = odds(r, 0.8)
 	if odds(r, 0.2) {
 		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)

@@ -74,10 +74,8 @@ func (p *plan) headline() string {
 	return fmt.Sprintf("seed %d fails; replay it with\n\tgo test ./internal/testkit/simulation -run TestSimulation -seed=%d -v", p.seed, p.seed)
 }
 
-// watchdog crashes the process with all stack traces if a run doesn't finish. Simulated time stops advancing when a
-// goroutine spins, or waits for a mutex whose holder is sleeping, so the watchdog runs outside the synctest bubble. It
-// counts ticks instead of reading the clock, so that it doesn't fire when a low-priority process gets no CPU for
-// minutes.
+// watchdog crashes the process with all stack traces if a run doesn't finish. Call it outside the synctest bubble, because
+// it needs real time. Simulated time stops when a goroutine spins, or waits for a mutex whose holder is sleeping.
 func watchdog(p *plan) (stop func()) {
 	const (
 		tick    = 50 * time.Millisecond
@@ -85,6 +83,8 @@ func watchdog(p *plan) (stop func()) {
 	)
 	ended := make(chan struct{})
 	go func() {
+		// A low-priority process may get no CPU for minutes, and one long timer would then fire although the run isn't stuck.
+		// With many short timers, the whole pause uses up only one tick.
 		for range timeout / tick {
 			select {
 			case <-ended:
