@@ -66,9 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// In a large message, the decoder saves allocations by reserving room for later slices. It reserves up to a quarter of the
-// elements decoded so far, and no more than the rest of the message can fill. For example, after 400 elements it allocates
-// 100, so a slice of one element leaves 99 free.
+// In a large message, the decoder allocates room for several slices at once. For example, after decoding 400 elements, it
+// allocates room for a quarter as many, which is 100. The next slice takes one element, so 99 stay free. The decoder
+// allocates less if the rest of the message is too short to fill the room.
 func TestDecoderLimitsHowMuchMemoryItPreallocates(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

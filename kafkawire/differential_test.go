@@ -837,9 +837,9 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	case err == nil && theirErr == nil:
 		require.Equal(t, fromKmsg(theirs, layout), ours)
 	case err == nil:
-		// Only kafkawire has accepted the input, which is allowed for responses but not for requests. For
-		// example, kafkawire tolerates a null host and a missing throttle time, and doesn't parse the tagged
-		// fields that list a broker's features.
+		// kafkawire accepts the input, but kmsg rejects it. kafkawire may be more lenient than kmsg only for responses. For
+		// example, kafkawire tolerates a null host and a missing throttle time, and doesn't parse the tagged fields that list
+		// a broker's features.
 		require.True(t, m.response, "kafkawire accepts a request that kmsg rejects: %v", theirErr)
 
 		// Encoding the response again must produce bytes that kmsg accepts.
