@@ -454,9 +454,9 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn cancels a context at the worst moment: inside SetDeadline, just before the new deadline is set. The test
-// stores the cancel function in the field "end". From then on, each SetDeadline call counts down the field n, and the call
-// that reaches 0 cancels the context.
+// An expiringConn provokes a race between a cancellation and SetDeadline. Canceling a request sets the
+// deadline to a time in the past. An expiringConn triggers the cancellation inside another SetDeadline call,
+// which then overwrites that past deadline.
 type expiringConn struct {
 	net.Conn
 	end     func()
@@ -469,6 +469,7 @@ func (c *expiringConn) SetDeadline(t time.Time) error {
 		defer close(c.expired)
 		return c.Conn.SetDeadline(t)
 	}
+	// Once the test has set c.end, start counting calls, and cancel the request in the nth call.
 	if c.end != nil {
 		if c.n--; c.n == 0 {
 			c.end()

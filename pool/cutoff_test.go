@@ -43,9 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// The pool can't tell whether the bootstrap address leads to broker 1, as it does here, or to broker 3. So when broker 3
-// stops and disappears from Metadata, the pool may briefly report that address as cut off (see [Cluster.CutOff]). The
-// report must be gone once the pool has fetched new Metadata.
+// Broker 3 stops and disappears from Metadata, as a broker that has lost the controllers would. The bootstrap address
+// leads to broker 1, but for all the pool knows, it could lead to broker 3. Once the pool has had time to fetch new
+// Metadata, [Cluster.CutOff] must not report that address.
 func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

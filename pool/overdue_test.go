@@ -227,9 +227,9 @@ func TestResponseWithoutConfigsDoesNotProveThatZooKeeperIsBack(t *testing.T) {
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
 
-				// The response above had no configs, so the pool still assumes that the request on the dropped
-				// connection is blocking a broker thread. A [OneHandler] context must not risk blocking a second
-				// thread, so the pool refuses its request.
+				// Only a response with configs proves that ZooKeeper is back, and there has been none. So the first
+				// request may still be blocking a broker thread. [OneHandler] forbids blocking a second thread, so
+				// the pool must refuse this request.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))

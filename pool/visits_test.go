@@ -311,8 +311,8 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Wait until the pool has closed its first connections to the bootstrap addresses. If the pool wrongly accepts the
-		// stale broker list below, a ping on one of those connections could correct the list and hide the bug.
+		// Let the pool close its first connections to the bootstrap addresses. Otherwise a ping on one of them could overwrite
+		// the stale broker list, and the test would pass even if the pool had accepted that list.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
