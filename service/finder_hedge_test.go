@@ -36,8 +36,8 @@ func TestLookupSucceedsIfASlowBrokerRespondsBeforeTheDeadline(t *testing.T) {
 			} {
 				t.Run(fmt.Sprintf("%d of %s, %s", brokers, release, name), func(t *testing.T) {
 					inSimulation(t, brokers, release, service.FinderConfig{}, func(r *rig) {
-						// This handler delays each request whose first key is key-0. With several brokers, it also delays every
-						// request that has more than one key.
+						// Simulate slow brokers by delaying the requests that begin with key-0. If the cluster has more than one
+						// broker, delay all multi-key requests too.
 						slowly := func(q *kafkatest.Request) {
 							if q.Keys[0] == "key-0" || brokers > 1 && len(q.Keys) > 1 {
 								kafkatest.After(call.takes, kafkatest.Default)(q)
@@ -82,8 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// Delay the next response by 1 ms. The call in the goroutine takes whichever response is delivered first, and the
-				// test needs that to be the slow one, with node id 7.
+				// The first call is waiting for two responses: the original one with node id 7, and the one to the resent key. It
+				// takes whichever is delivered first. Delay the second response by 1 ms, so that the original wins.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

@@ -63,9 +63,8 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// Skip this case, because it would take longer than the call's timeout of 5 s. The Finder splits a
-			// failing request into smaller batches, and retries them one at a time. With 8 bad keys, every batch
-			// would contain a bad key and time out.
+			// Skip this case, because it would take longer than the call's timeout of 5 s. The Finder would split the 64 keys
+			// into 8 batches, and each batch would get one of the 8 bad keys. The batches would then time out one after another.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -205,8 +204,8 @@ func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// If quick is 1, the third request gets a fast response. That misleads the Finder into keeping its short
-							// timeout, although all later responses are slow.
+							// Optionally, answer the first request after the two hangups at once. The Finder then believes that the
+							// brokers are fast, and keeps its retry timeout short, although all later responses are slow.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:

@@ -211,10 +211,11 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// accepts reports whether got is an acceptable outcome for a key. In a simulation, only want is acceptable. With real
-// sockets, a retriable error is acceptable too, and so is any error after more than half of the timeout. That is because a
-// busy machine can make a call time out between two attempts.
+// accepts reports whether got is an acceptable outcome for a key. In a simulation, got must equal want. With real sockets,
+// a busy machine can make a call time out, so accepts also tolerates errors that a timeout could explain.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
+	// A call that times out between two attempts returns the error of the earlier attempt. So any error may stem from a
+	// timeout if the call took long.
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
 }
@@ -287,8 +288,7 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 		wrong = append(wrong, fmt.Errorf("all calls together took %s, more than %s: the odd broker is not avoided", total, most))
 	}
 
-	// Using only the misbehaving broker is fine as long as it finds every key. If it returns errors, the healthy brokers
-	// must get some of the lookups.
+	// If any key got an error, the Finder must have tried a healthy broker too. Without errors, it had no reason to switch.
 	if failed && len(r.good[0].Lookups())+len(r.good[1].Lookups()) == 0 {
 		wrong = append(wrong, errors.New("the healthy brokers got no lookup"))
 	}

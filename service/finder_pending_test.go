@@ -83,8 +83,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		check()
 		check()
 
-		// Make one call so slow that the Finder sends its keys twice, and then repeat the check. If resending left the count
-		// of pending keys too high, the Finder would seem busy and delay batches needlessly.
+		// Make the brokers so slow that the Finder sends a call's keys twice. Those keys must not count as pending after the
+		// call has ended, so check must still pass.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -92,8 +92,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 	})
 }
 
-// A busy Finder may delay a batch briefly to collect more keys. It counts as busy only if calls are waiting for more than
-// lingerAbove keys. Here all the keys are identical, and each copy must count.
+// The Finder delays a batch to collect more keys only if the number of pending keys exceeds lingerAbove. Every copy of a
+// key counts toward that number.
 func TestDuplicateKeysCountTowardTheBatchingThreshold(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)

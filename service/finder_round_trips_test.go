@@ -129,8 +129,9 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the expected duration of a call. It assumes that each connection to the slow broker gets only 4 keys,
-		// the Finder's minimum batch size. If all 12 connections got equal shares, a call would take over 900 ms.
+		// usualTime is the expected duration of a call. The slow broker should get batches of 4 keys, the Finder's minimum,
+		// and it answers them one key at a time. Spreading the 100 keys evenly over the 12 connections would give it batches
+		// of 9, which take 900 ms.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 

@@ -115,9 +115,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// coordsvc can verify which broker is behind an address with DescribeConfigs, ApiVersions or OffsetFetch. Leave it
-		// only OffsetFetch, and only for groups that have the allowed prefix. ApiVersions needs no change here, because these
-		// brokers ignore its broker id.
+		// coordsvc can use DescribeConfigs or OffsetFetch to find out which broker is behind an address. Deny DescribeConfigs
+		// for brokers, and permit OffsetFetch only for groups with the allowed prefix. A third way, ApiVersions, already
+		// reveals nothing, because these brokers ignore the node id in the request.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {

@@ -279,8 +279,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// While Metadata responses are stalled, broker 2 can be the only broker that has answered. If the test then
-					// breaks broker 2, the call has no broker left to read from, so an error is acceptable.
+					// An error is acceptable in the subtests that stall the broker lists. Broker 2 may have sent the only list that
+					// arrived in time. Once the test breaks broker 2, the call has no broker left to read from.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

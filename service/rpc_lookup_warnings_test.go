@@ -64,8 +64,8 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 	}
 }
 
-// If coordsvc has never reached a coordinator, that broker may still be up. Often coordsvc's callers can reach the
-// advertised addresses, although coordsvc can't.
+// The coordinator here has been unreachable ever since coordsvc started. That doesn't prove that the broker is down:
+// coordsvc's callers can often reach advertised addresses that coordsvc can't.
 func TestLookupDoesNotWarnAboutACoordinatorThatWasNeverReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)

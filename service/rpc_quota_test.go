@@ -18,9 +18,9 @@ import (
 
 const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
-// withQuota runs a test on three brokers that can throttle one API, either FindCoordinator or Metadata. While the test
-// sets throttle, each response of that API has a throttle time of 20 seconds. For FindCoordinator, the test can also set
-// silent, to make the brokers stop responding to that API.
+// withQuota runs a test on three brokers that can throttle one API, either FindCoordinator or Metadata. The test controls
+// the brokers with two flags. The flag `throttle` puts a throttle time of 20 seconds in each response of that API. The
+// flag `silent` works only for FindCoordinator, and makes the brokers leave those requests unanswered.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish

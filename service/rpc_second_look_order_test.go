@@ -21,8 +21,8 @@ func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) t
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
 
-	// The given delays must affect only coordsvc's second read of the cluster. So make the first read last one second, and
-	// install the delays just before that second is over.
+	// coordsvc reads the cluster twice, and the given delays must affect only the later read. So stretch the earlier read to
+	// 1s, and install the delays shortly before it ends.
 	c.slowDown("ListGroups", time.Second)
 	time.AfterFunc(changeAfter, func() { c.setDelay(delay) })
 
@@ -37,8 +37,8 @@ func broker4Hangs(node int32, _ string) time.Duration {
 	return 0
 }
 
-// broker4HangsOnISRRead makes broker 4 hang only when it is asked for the ISRs. It also delays the other brokers slightly,
-// because coordsvc reads the ISRs from the broker that returns its broker list first.
+// broker4HangsOnISRRead makes broker 4 hang only when it is asked for the ISRs. coordsvc reads the ISRs from whichever
+// broker returns its broker list first. The other brokers are delayed slightly, so that broker 4 wins that race.
 func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	switch {
 	case node != 4:
@@ -85,9 +85,8 @@ func TestOkToStopReturnsUnknownWhenAReplicaMovesToAHungBrokerMidCall(t *testing.
 	}
 }
 
-// OkToStop and IsWhole run concurrently, and each rereads the ISRs before it answers. A slow broker 4 holds up IsWhole,
-// and drops out of an ISR after OkToStop has finished. IsWhole must report that change, so it can't reuse the ISRs that
-// OkToStop has read.
+// OkToStop and IsWhole start together, but IsWhole has to wait for the slow broker 4. After OkToStop has finished, broker
+// 4 drops out of an ISR. To notice the change, IsWhole must read the ISRs again instead of reusing OkToStop's copy.
 func TestClusterHealthCheckNoticesAnISRShrinkWhileItIsRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {

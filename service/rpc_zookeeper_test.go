@@ -131,8 +131,8 @@ func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T
 	})
 }
 
-// A lookup that may have to create __transaction_state gets no response from its broker, so coordsvc suspects that
-// ZooKeeper is down. coordsvc must keep reporting ZOOKEEPER_SILENT until that same broker shows the topic in its Metadata.
+// In this test, one broker never answers a lookup. The broker could be stuck creating __transaction_state, which requires
+// ZooKeeper. So coordsvc must report ZOOKEEPER_SILENT until that broker's own Metadata shows that the topic exists.
 func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
@@ -141,8 +141,9 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
 
-			// Brokers learn of a new topic at different times. Here, only the broker that never answered the lookup lacks
-			// __transaction_state. coordsvc must keep suspecting ZooKeeper, although the other brokers list the topic.
+			// Hide __transaction_state on the broker that never answered the lookup, as if that broker were still waiting for
+			// ZooKeeper to create the topic. The other brokers list the topic, because brokers can learn of a new topic at
+			// different times.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
