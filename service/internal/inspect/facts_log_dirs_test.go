@@ -9,9 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// storedTopicsNotIn returns the topics that are on a broker's disk but missing from Metadata. The first call
-// finds none, and caches that result. When "salaries" disappears from Metadata, the next call must report
-// that topic despite the cache.
+// A broker stores two topics. At first Metadata lists both, so coordsvc caches the result that no topic is hidden. Then
+// newer Metadata omits one of them, and storedTopicsNotIn must report that topic despite the cache.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

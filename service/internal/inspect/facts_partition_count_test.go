@@ -66,8 +66,8 @@ func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 	}
 }
 
-// Only broker 2 is loading its groups, and only broker 2 must be reported as loading. Broker 1 looks similar, because it
-// lists no groups and returns NOT_COORDINATOR, but the cause is that it still uses an old partition count.
+// Broker 1 uses an old partition count, and answers coordsvc's test keys with NOT_COORDINATOR. That must not be mistaken
+// for loading. Broker 2 really is loading its groups, so it must be the only broker in Survey.Loading.
 func TestBrokerWithAStalePartitionCountIsNotReportedAsALoadingCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

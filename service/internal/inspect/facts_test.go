@@ -258,12 +258,12 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// The 30 brokers are slow, and deny access to their own configs. So coordsvc has to get each broker's default
-// min.insync.replicas from a topic's configs. In a ZooKeeper cluster, it asks one broker at a time, and runs out of time.
-// It must then report the default as not checked.
+// If brokers deny access to their configs, coordsvc gets each broker's default min.insync.replicas by asking for a topic's
+// configs. With ZooKeeper, these requests are sent one at a time, so 30 slow brokers take too long. The default must then
+// be reported as not checked.
 func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
-		// If coordsvc may read the broker configs, it asks all brokers in parallel, so it doesn't time out.
+		// Requests for broker configs are sent in parallel. So if Kafka allows them, all defaults are read in time.
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {

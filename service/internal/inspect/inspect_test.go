@@ -402,8 +402,8 @@ func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
-// The partition counts include multiples of 31. Java's string hash multiplies by 31, so with those counts, similar keys
-// tend to hash to only a few partitions.
+// Finding a key for every partition is harder if the partition count is a multiple of 31, so the test includes such
+// counts. Java's string hash multiplies by 31, which then makes similar keys cluster in a few partitions.
 func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
 		for _, count := range []int32{1, 31, 50, 62, 64, 93, 481, 960} {

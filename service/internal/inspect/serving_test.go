@@ -11,9 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// coordsvc expects broker 2 to coordinate a group, but broker 2 answers NOT_COORDINATOR and points to broker 3. If broker
-// 2's Metadata shows that the group's partition has a new leader, coordsvc must report the partition as not checked.
-// Otherwise broker 2 has presumably used an old partition count, so coordsvc must report the partition as healthy.
+// Broker 2 answers NOT_COORDINATOR for a partition that coordsvc thinks it leads, and points to broker 3. If broker 2's
+// Metadata confirms a leader change, coordsvc must report the partition as not checked, and advise a retry.
 func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
@@ -36,6 +35,8 @@ func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) 
 			if moved {
 				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; try again"}, notSeen)
 			} else {
+				// Broker 2 is still the leader. It may just have hashed the key with an old partition count and checked the wrong
+				// partition, so coordsvc reports no problem.
 				require.Empty(t, notSeen)
 			}
 		})

@@ -43,9 +43,9 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// A broker goes unchecked if the pool drops it for a moment, which can happen while the controller quorum is down and
-// Metadata responses disagree. VisitMissing must connect to that broker even if it is back in the pool. If the broker
-// refuses the connection, it must count as down. Otherwise its state stays BrokerNotChecked.
+// A request to broker 3 fails because the pool has briefly dropped that broker, as can happen while the controller quorum
+// is down. VisitMissing must still check broker 3 after the pool has added it back. A dead broker must become BrokerDown,
+// and a running one must stay BrokerNotChecked.
 func TestBrokerIsCheckedAgainAfterItRejoinsThePool(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {

@@ -21,8 +21,8 @@ func TestNetworkTimeoutsAreNotBlamedOnTheBroker(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				s := newFakeCluster(t)
 
-				// Allow only one connection per broker. The pool could use a second one to ping the broker during a request, and a
-				// response to that ping would show that the network works.
+				// The "no response" case needs a completely silent broker. Allow only one connection per broker, so that the pool
+				// can't get a response by pinging on a second one.
 				cluster, err := pool.NewCluster(pool.Config{
 					Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true, Dial: s.network.DialContext, MaxConnectionsPerBroker: 1,
 				})
