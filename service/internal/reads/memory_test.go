@@ -35,9 +35,8 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// With a limit of 80 bytes, a call that holds 10 asks for more. If the call is alone, asking for 75 fails permanently
-// (Need > Max), because a retry would again need 85. Competing calls can affect how much the call holds at once, so with
-// competition only the new bytes count. Then 75 is worth a retry, but 81 is not.
+// A call that already holds some memory asks for more than is free. The error is permanent (Need > Max) if the new request
+// alone exceeds the limit. If nobody else uses memory, the bytes that the call already holds count toward Need too.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64

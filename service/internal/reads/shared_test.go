@@ -30,9 +30,9 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	})
 }
 
-// Only maxLargeResults large copies of the same data may be in use at once, or just one if memory is tight. A call that
-// needs another copy waits until its deadline, and then gets a memory error. A retry succeeds once an earlier call has
-// released its copy.
+// Calls read the same large list from Kafka one after another, and each keeps its own copy in memory. After
+// maxLargeResults copies, or one if memory is scarce, the next call waits until its deadline and then fails with a memory
+// error. A retry succeeds once an earlier call has released its copy.
 func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
