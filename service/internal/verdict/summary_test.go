@@ -89,8 +89,8 @@ func TestOkToStopSummaryStatesTheAnswerItsCauseTheEffectsAndWhatToDo(t *testing.
 	}
 }
 
-// The advice for broker 4, which Kafka considers down, must say that its process may be hung. The report's worse problem
-// must not displace that advice: topic "b" has its only replica on the broker to be stopped.
+// The report has two problems: Kafka considers broker 4 down, and topic "b" has its only replica on the broker to be
+// stopped. The second problem is worse, but the advice must still mention that broker 4 may be hung.
 func TestAdviceForADownBrokerMentionsThatItMayBeHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})
