@@ -102,8 +102,8 @@ func TestCostReportPrintsTheCPUTimePerRejectedCall(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		// Occupy the server's only slot for calls in flight, with a lookup that the broker never answers. Retry if the server
-		// refuses the lookup, because the ListBrokers call below may be holding the slot.
+		// The server allows only one call in flight. Fill that slot with a lookup that the broker never answers. The main
+		// goroutine is polling ListBrokers at the same time and may get the slot first, so retry if the lookup is refused.
 		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})

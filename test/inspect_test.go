@@ -76,8 +76,9 @@ func TestKafkaBrokerIsUnsafeToStopIfInternalTopicsHaveOneReplica(t *testing.T) {
 	}
 }
 
-// keysAreInTheirPartitions checks that explain reports each key of hashes.tsv as SERVING, in the partition that the file
-// lists. SERVING also shows that Kafka names that partition's leader as the key's coordinator.
+// keysAreInTheirPartitions checks the keys in hashes.tsv against real Kafka. For each key, explain must report the
+// partition given in the file, and the finding SERVING. That finding requires Kafka to agree: the key's coordinator must
+// be the leader of that partition.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)

@@ -23,11 +23,12 @@ import (
 
 const (
 	probePage = "../docs/startup-probe.md"
-	// The next three constants appear in the script in docs/startup-probe.md. The two addresses have the host/port form of
-	// bash's /dev/tcp. timerOnPage is how long the script waits for a healthy cluster.
+	// These two addresses appear in the script in docs/startup-probe.md. They have a slash before the port, because the
+	// script connects through bash's /dev/tcp/host/port.
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
-	timerOnPage    = 600 * time.Second
+	// timerOnPage is how long the script in docs/startup-probe.md waits for a healthy cluster.
+	timerOnPage = 600 * time.Second
 	// probePatience is how long a test waits for an event. Keep it shorter than timerOnPage, so that the script's own
 	// timeout can't make a test pass.
 	probePatience = 3 * time.Minute
@@ -100,8 +101,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 	return p
 }
 
-// withTimer returns a copy of the probe whose script waits only for the given time for a healthy cluster. The kubelet's
-// timeout shrinks by as much as the script's wait does.
+// withTimer returns a copy of the probe that stops waiting for a healthy cluster after the given time. It shortens the
+// script's wait and the kubelet's timeout by the same amount.
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }

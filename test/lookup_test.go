@@ -155,9 +155,9 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// Run this subtest only on Kafka 0.11 and later. On older versions, coordsvc can't tell whether an internal topic is
-		// missing or hidden by ACLs. Transactions also arrived in 0.11, so an empty r.transaction (no lookup error expected)
-		// serves as the version check.
+		// This subtest needs Kafka 0.11 or later, because on older versions coordsvc can't tell a missing
+		// internal topic from one that ACLs hide. The condition selects the versions on which transaction
+		// lookups succeed, which is also 0.11 and later.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}

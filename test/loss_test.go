@@ -78,8 +78,8 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	defer o.mu.Unlock()
 	o.polls++
 
-	// If this response shows a new coordinator, another broker may have been naming that coordinator ever since it was last
-	// polled. So date the change back to the last poll of the broker that has gone unpolled the longest.
+	// The brokers are polled in turn, so a change of coordinator can go unnoticed for a while. Any broker may have switched
+	// right after its last poll. So assume that a change happened at the oldest of those poll times.
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {
@@ -142,8 +142,8 @@ func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool 
 	return false
 }
 
-// An unconfirmedResult is a lookup result that names a coordinator that the [oracle] had not recorded for the time of the
-// call. The test checks such results again at the end, when the oracle's records are complete.
+// An unconfirmedResult is a lookup result that didn't match the records of the [oracle] when it arrived. The oracle may
+// just have been behind, so the test checks the result again at the end.
 type unconfirmedResult struct {
 	key             string
 	node            int32

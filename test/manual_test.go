@@ -117,7 +117,7 @@ func (term *terminal) run(commands string) string {
 	return out
 }
 
-// runUntil repeats the commands until they succeed with output for which the function accept returns true.
+// runUntil repeats the commands until they succeed and their output passes the given check.
 func (term *terminal) runUntil(o operator, commands string, accept func(out string) bool) {
 	term.t.Helper()
 	var done bool

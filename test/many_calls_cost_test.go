@@ -70,8 +70,9 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is how many bytes of peak RSS the tests tolerate above a container's memory limit, to allow for a late garbage
-// collection. Before the kernel kills a container, it evicts the program's code, which frees about three times this much.
+// droppable is how many bytes a test's peak RSS may exceed the container's memory limit, for example after a late garbage
+// collection. Such a peak is harmless, because the kernel evicts the program's code from memory before it kills the
+// container. The code is about three times the size of this allowance.
 const droppable = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.

@@ -202,8 +202,8 @@ func (in *incident) startConsumersAndProducers(s step) {
 
 // startConsumers starts the stopped consumers.
 func (in *incident) startConsumers(step) {
-	// Let the producers get ahead first, to expose a lost offset. A consumer without an offset restarts at the end of the
-	// log, so it would skip these records and fail the test.
+	// If the repair has lost a group's offset, its consumer restarts at the end of the log. To detect that, let the
+	// producers write a few records first, which that consumer would miss.
 	in.awaitRecords(10)
 	for _, c := range in.consumers {
 		if !c.running() {

@@ -38,7 +38,8 @@ const (
 // function works around three limits of Kafka's tools:
 //   - kafka-streams-groups.sh omits repartition topics, so the function uses kafka-consumer-groups.sh.
 //   - The flag --all-groups omits streams groups, so the function passes each group by name.
-//   - The export of a single group lacks the group's name, so the function also passes a made-up group.
+//   - An export includes group names only if it covers several groups. The function adds a made-up group, so that there
+//     are always at least two.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -259,9 +260,9 @@ func (in *incident) awaitRecords(n int64) {
 	}
 }
 
-// takePartitionsOffline leaves three partitions without a leader. It stops staleBroker so that its replicas fall behind,
-// calls the given function to destroy replicas on lostBroker, and restarts staleBroker. Afterward, the topic "orders" and
-// the first partition of __consumer_offsets have only an out-of-sync replica. The topic "scratch" has no replica at all.
+// takePartitionsOffline leaves one partition without a leader in each of "orders", "scratch" and __consumer_offsets. It
+// stops staleBroker for a while, and meanwhile calls the given function to destroy replicas on lostBroker. Afterward,
+// "scratch" has no replica left, and the other two partitions have only an outdated replica on staleBroker.
 func (in *incident) takePartitionsOffline(damage func()) {
 	in.reassign(offsetsTopic, lostBroker, staleBroker)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })

@@ -106,8 +106,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
 
-	// Probe without the initial delay. Otherwise Kafka might notice the crash before the first probe, which a real cluster
-	// with a long session timeout might not do.
+	// Skip the initial delay, so that the first probe runs before Kafka has noticed the crash. A real cluster with a long
+	// session timeout can be in that situation even with the delay.
 	probe.initialDelay = 0
 
 	killed.Kill()
@@ -124,8 +124,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// The killed broker's partition must have a new leader by the time coordsvc first reports a healthy cluster. Check that
-	// right away, because Kafka could still elect a leader later, while the probe waits for the broker's port.
+	// coordsvc must not report a healthy cluster until the killed broker's partition has a new leader. Check
+	// the leader at the first such report, without waiting for the probe to finish. An election during that
+	// wait would hide a premature report.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

@@ -87,8 +87,8 @@ func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 			o := newOperator(t, cluster)
 			first, second := []*kafkatest.Broker{cluster.Broker(2), cluster.Broker(3)}, []*kafkatest.Broker{cluster.Broker(4), cluster.Broker(5)}
 			o.predict(func() { require.NoError(t, concurrently(first, (*kafkatest.Broker).Stop)) }, 2, 3)
-			// Bring brokers 2 and 3 back, and check the prediction for a crash too. Crash brokers 4 and 5, because they have
-			// leaders to move, whereas a restarted broker leads no partitions for some minutes.
+			// Restart brokers 2 and 3, and then check that ok-to-stop also predicts the new leaders after a crash. Crash brokers
+			// 4 and 5 this time, because 2 and 3 will lead no partitions for some minutes after their restart.
 			require.NoError(t, concurrently(first, func(b *kafkatest.Broker) error { return b.Restart(t.Context()) }))
 			o.predict(func() {
 				require.NoError(t, concurrently(second, func(b *kafkatest.Broker) error { b.Kill(); return nil }))

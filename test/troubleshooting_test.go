@@ -68,8 +68,7 @@ func TestRepairInstructionsLinkToTheirPrerequisites(t *testing.T) {
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
 
-		// The section on restoring the quorum needs no link to "Before you begin", because "Before you begin"
-		// sends readers there.
+		// Restoring the quorum is itself a step of "Before you begin", so its section needs no link back.
 		if link[1] != "restore-the-quorum-first" {
 			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}
