@@ -38,8 +38,9 @@ func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check 
 	})
 }
 
-// errorUnless converts a Kafka error code to an error, but treats done.Code as success. For example, TOPIC_ALREADY_EXISTS
-// counts as success for a retried CreateTopics request, because an earlier attempt may have created the topic.
+// errorUnless converts a Kafka error code to an error. The first argument is the error that means "already
+// done", which counts as success. For example, a retried CreateTopics gets TOPIC_ALREADY_EXISTS if an
+// earlier attempt created the topic.
 func errorUnless(done *kerr.Error, code int16) error {
 	if code == done.Code {
 		return nil

@@ -95,8 +95,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	return ""
 }
 
-// whyNoBrokerCanStart returns what keeps brokers from starting right now, such as a dedicated controller that is down.
-// Advice to start a broker is then wrong. The result is "" if there is no obstacle that coordsvc should know about.
+// whyNoBrokerCanStart checks coordsvc's advice to start a broker. It returns why the advice is wrong, for example because
+// the dedicated controller is down. It returns "" if the advice is acceptable.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
 	// Only some commands can notice that ZooKeeper is down. If the diagnosis doesn't mention ZooKeeper, assume that coordsvc
 	// hasn't noticed.

@@ -51,8 +51,8 @@ func (r *run) compare() (last *round, err error) {
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 
-	// A timing bug may make ok-to-stop wrongly answer SAFE in just one round. So, if the cluster hasn't changed, carry over
-	// the previous round's SAFE answers, which tryStop can then test by stopping a broker.
+	// The drill can ask the same questions several times, and later tests a SAFE answer by stopping the broker. A timing bug
+	// could produce a wrong SAFE just once. So keep the earlier SAFE answers too, as long as the cluster hasn't changed.
 	if err == nil && next.found.equal(previous.found) {
 		maps.Copy(next.safe, previous.safe)
 	}
@@ -83,7 +83,7 @@ func (r *run) steady() (found survey, err error) {
 			return err
 		}
 
-		// No injected fault affects Kafka itself, so also wait until every broker and replica is healthy.
+		// At this point, Kafka is supposed to be healthy, so also wait until every broker and replica really is.
 		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
@@ -157,12 +157,13 @@ func (r *run) askInState(found survey) *round {
 	return round
 }
 
-// unchangedSince reports whether a new [survey] of the cluster equals the earlier one. If a partition has stopped
-// accepting writes and doesn't recover, the drill fails, because coordsvc's requests may have harmed Kafka.
+// unchangedSince takes a new [survey] of the cluster, and reports whether it equals the earlier one.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
 	}
+	// coordsvc's requests may have harmed Kafka. Fail the drill if a partition that accepted writes before still rejects
+	// them after changeTimeout.
 	if err := eventually(changeTimeout, func() error { return r.witness.survey().failure(before) }); err != nil {
 		r.wrong = append(r.wrong, fmt.Sprint("after the questions, ", err))
 	}
@@ -185,8 +186,8 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		}
 	}
 
-	// Stopping a healthy broker is the harder test of a SAFE answer, because the cluster depends most on such brokers. So
-	// stop a faulty broker only if there is no other candidate.
+	// Prefer to stop a healthy broker. The cluster depends on it more than on a faulty one, so a wrong SAFE answer is more
+	// likely to show.
 	candidates := slices.Concat(sound, faulty)
 	if len(candidates) == 0 {
 		return

@@ -82,9 +82,8 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether coordsvc is allowed to report a running broker as down. It is allowed if the broker is cut off
-// from the cluster and coordsvc can't learn its address. Before Kafka 4, no other broker reports that address. The
-// long-running service already knows it, but a new CLI process may not.
+// looksDown reports whether coordsvc can be excused for calling a running broker down. A broker that is cut off from the
+// cluster looks down if coordsvc has no address at which to contact it.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }
@@ -92,6 +91,8 @@ func (r *round) looksDown(id int32, by caller) bool {
 // addressIsHidden reports whether coordsvc has no way to learn the address of a broker that Kafka has dropped from
 // Metadata.
 func (r *round) addressIsHidden(id int32, by caller) bool {
+	// Before Kafka 4, the other brokers don't report the address of a dropped broker. The long-running service remembers the
+	// address, but a new CLI process knows only its bootstrap broker.
 	return by == terminal && !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
 }
 

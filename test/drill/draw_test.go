@@ -121,8 +121,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf lets a scenario choose between two variants, such as with and without TLS. The result flips every 30 seeds:
-// false for 0 to 29, true for 30 to 59, and so on. Scenarios repeat every 10 seeds, so each one gets both variants.
+// inSecondHalf lets a scenario choose between two variants, such as with and without TLS. The seeds form blocks of 60, and
+// the result is true for the last 30 of each block. Scenarios repeat every 10 seeds, so both variants get tested.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or
@@ -180,8 +180,8 @@ func (s *state) pickTransient(random *rand.Rand, how kind) {
 	s.leaveRoomForStop()
 }
 
-// leaveRoomForStop adjusts the topics so that it is safe to stop one broker of the healthy cluster. Otherwise ok-to-stop
-// would answer NOT_SAFE with or without the fault, and the drill could not see whether the fault turns SAFE into UNKNOWN.
+// leaveRoomForStop adjusts the topics so that ok-to-stop answers SAFE while the cluster is healthy. The drill can then see
+// whether a fault changes the answer. A topic that makes every stop unsafe would hide the fault's effect.
 func (s *state) leaveRoomForStop() {
 	s.internalMin = min(s.internalMin, brokers-1)
 	for i, t := range s.topics {

@@ -26,8 +26,8 @@ type isrHistory []isrSample
 // shrunkFor returns how long ago the ISR shrank to just the leader, as seen from the given time. For example, if the
 // samples show only the leader from second 5 to second 10, the result for second 8 is 3 seconds.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
-	// Walk back through the samples for as long as they show only the leader. Start with the first sample that was requested
-	// at or after the given time, because an older sample could miss that the ISR had grown again by then.
+	// The ISR can grow again between two samples, so only a sample requested at or after the given time shows that it was
+	// still shrunk. Find the first such sample, and walk back from there to where the ISR shrank.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, at.Sub(h[i].received))
@@ -35,8 +35,8 @@ func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	return age
 }
 
-// forbidsGoodAnswer reports whether SAFE or "healthy" would be a wrong answer for a call that ended at the given time. It
-// is wrong if the leader had by then been the only in-sync replica for longer than [finishTime].
+// forbidsGoodAnswer reports whether a call that ended at the given time must not answer SAFE or "healthy". Those answers
+// become wrong once the watched partition has had only one in-sync replica for longer than [finishTime].
 func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }

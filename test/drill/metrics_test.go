@@ -100,8 +100,8 @@ func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// compareMetrics checks that the metrics match the cluster's real condition. If they don't, it retries until the cluster
-// has been stable for metricDelay. It stops retrying earlier if the cluster changes.
+// compareMetrics checks that the metrics match the cluster's real condition. Metrics can lag behind a fault, so it gives
+// them up to metricDelay to catch up.
 func (r *round) compareMetrics() {
 	for {
 		s, err := r.program.scrape()

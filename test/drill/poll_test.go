@@ -108,8 +108,8 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until every [gate] that p polls has completed a call for which matches returns true. It ignores calls
-// that began before the wait.
+// awaitNew waits for a new, matching answer from each of the checks that p polls (see [gate]). An answer is new if its
+// call began after awaitNew was called.
 func (p *poller) awaitNew(matches func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {

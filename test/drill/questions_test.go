@@ -76,9 +76,9 @@ func (r *run) ask(found survey) *round {
 	}
 
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// Skip the CLI's explain and ok-to-stop if a fault can make ZooKeeper unreachable. Each new CLI process would block one
-	// more of a broker's request handler threads, which would be left waiting for ZooKeeper. The service limits its requests
-	// that need ZooKeeper, so it can still be asked.
+	// While ZooKeeper is unreachable, each CLI run of explain or ok-to-stop would block another request handler thread on a
+	// broker. So skip those commands if a fault can cut off ZooKeeper. Querying the service is still fine, because the
+	// service limits its requests that need ZooKeeper.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)

@@ -14,9 +14,10 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role identifies a broker relative to the active controller, because faults are chosen before Kafka has elected one.
-// Role 0, printed as A, is the active controller, and B and C are the next brokers by id. With a dedicated controller, A
-// is broker 1. Replicas are spread evenly, so a fault's effect depends only on the role.
+// A role stands for a broker in a planned fault. The drill plans its faults before it knows which broker
+// Kafka will elect as controller, so it can't use broker ids. Role 0, printed as A, is the active
+// controller, or broker 1 if the controller is a separate node. B and C are the next brokers by id. The ids
+// don't matter otherwise, because replicas are spread evenly.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }

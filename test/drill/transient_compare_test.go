@@ -47,9 +47,9 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether this repetition of the fault could have exposed a wrong answer. It could if every call that
-// the drill stalled (f.held) ended at a time when SAFE or "healthy" would have been wrong (see
-// [isrHistory.forbidsGoodAnswer]). Otherwise, isConclusive adds a note to the drill's report.
+// isConclusive reports whether this repetition of the fault had the right timing to test coordsvc. The stalled calls
+// (f.held) must all have ended while SAFE and "healthy" were wrong answers (see [isrHistory.forbidsGoodAnswer]). If the
+// timing was off, isConclusive says so in the drill's report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

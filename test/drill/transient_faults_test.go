@@ -53,8 +53,9 @@ func (f *transientFault) writeWithoutFollower() error {
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 
-	// A follower can rejoin the ISR once it reaches the high watermark, so that mark must move past the missed records.
-	// After the ISR shrinks, Kafka 2.8 advances the mark only on the next write. So finish with an acks=all write.
+	// The follower must stay out of sync, but Kafka lets it rejoin the ISR if its log reaches the high watermark. So push
+	// the watermark beyond the follower's log with one more acks=all write. Kafka 2.8 doesn't advance the watermark merely
+	// because the ISR has shrunk.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

@@ -28,8 +28,9 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// held records calls that begin before the fault and end after the faulty broker is back. Regular polls rarely last that
-	// long, so the drill stalls these calls on purpose. To do so, heldProxies delay Kafka's ListGroups responses.
+	// The drill also needs calls that begin before the fault and end after the broker is back. Regular polls rarely last
+	// that long, so the drill stalls a few extra calls. The field `held` records those calls, and heldProxies stall them by
+	// delaying Kafka's ListGroups responses.
 	held        poller
 	heldProxies map[caller]*proxy
 }

@@ -73,7 +73,8 @@ func (r *run) playTrouble() error {
 	return err
 }
 
-// askInTrouble injects the faults that leave Kafka healthy, checks coordsvc's answers, and removes the faults again.
+// askInTrouble checks coordsvc's answers while its connections to Kafka are disturbed, or while topics keep changing. It
+// injects these faults itself, and removes them before it returns.
 func (r *run) askInTrouble(found survey) (err error) {
 	defer r.network.heal()
 	for _, f := range r.faults {

@@ -25,9 +25,9 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether the drill allows coordsvc to treat a slow broker as unresponsive, and to say that commits
-// fail there. By design, coordsvc gives up on a broker after two probes time out, so the drill accepts this mistake unless
-// the call has a long timeout.
+// mayLookSilent reports whether coordsvc can be excused for treating a slow broker as hung, and for saying
+// that commits fail there. By design, coordsvc gives up on a broker after two probes time out. A call with a
+// long timeout has no such excuse.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
 // zooKeeperLooksDown reports whether coordsvc may conclude that ZooKeeper is down even though it is running. By design,

@@ -105,9 +105,9 @@ func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) 
 	}
 }
 
-// noteVerdict checks the answer of ok-to-stop for broker b. If the verdict is SAFE, it is saved for [run.tryStop] to test
-// later. noteVerdict returns an error if a healthy cluster should get a different verdict. [run.askInState] then decides
-// whether an injected fault explains the difference.
+// noteVerdict checks the answer of ok-to-stop for broker b, and saves a SAFE verdict for [run.tryStop] to test later. It
+// expects the same verdict as in a cluster without faults, and returns an error for any other. [run.askInState] then
+// decides whether an injected fault explains the difference.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
