@@ -118,7 +118,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 		case n < 0:
 			e.DescriptionNotSeen = notDescribed
 		case resp.Transactions[n].ErrorCode != kafkawire.ErrNone:
-			e.refused(resp.Transactions[n].ErrorCode)
+			e.recordDescribeError(resp.Transactions[n].ErrorCode)
 		default:
 			e.Description = transactionDescription(&resp.Transactions[n], how)
 		}
@@ -230,7 +230,7 @@ func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType str
 	case g.ErrorCode == kafkawire.ErrTopicAuthorizationFailed:
 		e.Description, e.DescriptionNotSeen = &Description{Exists: true, Type: groupType}, topicsDenied
 	case g.ErrorCode != kafkawire.ErrNone:
-		e.refused(g.ErrorCode)
+		e.recordDescribeError(g.ErrorCode)
 	default:
 		e.Description, e.OnlyPinged = groupDescription(g, groupType, how), false
 	}
@@ -259,9 +259,9 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused records an error code that a coordinator returned instead of a description. If access is denied, or the broker
-// doesn't serve the key's partition, refused updates e.Finding. For other errors, it sets e.DescriptionNotSeen.
-func (e *Explanation) refused(code kafkawire.ErrorCode) {
+// recordDescribeError records an error code that a coordinator returned instead of a description. If access is denied,
+// or the broker doesn't serve the key's partition, it updates e.Finding. For other errors, it sets e.DescriptionNotSeen.
+func (e *Explanation) recordDescribeError(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))
 	} else {

@@ -80,7 +80,7 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 //
 // A member that a rebalance is waiting for gets the state Awaited.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
-	var losing, gaining []*Member
+	var losingPartitions, gainingPartitions []*Member
 	d.Unassigned = d.State == "Stable"
 
 	for n, has := range a.Members {
@@ -95,19 +95,19 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		case has.Epoch == kafkawire.EpochLeft:
 			m.State = Left
 		case outdated && has.Partitions >= has.Target:
-			losing = append(losing, m)
+			losingPartitions = append(losingPartitions, m)
 		case outdated:
-			gaining = append(gaining, m)
+			gainingPartitions = append(gainingPartitions, m)
 		}
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
-	// A member that is gaining partitions can catch up at its next heartbeat, so it rarely holds up a rebalance. Blame the
-	// gaining members only if the list of losing members is empty.
-	if losing == nil {
-		losing = gaining
+	// A member that only gains partitions can catch up at its next heartbeat, so it rarely holds up a rebalance. Mark
+	// such members as Awaited only if losingPartitions is empty.
+	if losingPartitions == nil {
+		losingPartitions = gainingPartitions
 	}
-	for _, m := range losing {
+	for _, m := range losingPartitions {
 		m.State = Awaited
 	}
 }

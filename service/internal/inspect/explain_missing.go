@@ -50,22 +50,23 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// facts holds the data that shows whether the cluster has too few brokers for the topic's replication factor.
-	type facts struct {
+	// creationFacts shows whether the cluster has enough brokers to create the missing topic with its replication
+	// factor.
+	type creationFacts struct {
 		factor  int32
 		brokers int
 		kraft   bool
 	}
 	// Ask one broker for the topic's configured replication factor, and assume that the others have the same value. An error
 	// is safe to ignore, because the topic is still reported as missing.
-	f := orZero(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
+	f := orZero(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (creationFacts, error) {
 		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {
-			return facts{}, err
+			return creationFacts{}, err
 		}
 
 		brokers, err := countRegistered(ctx, lease)
-		return facts{factor, brokers, !lease.UsesZooKeeper()}, err
+		return creationFacts{factor, brokers, !lease.UsesZooKeeper()}, err
 	}))
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
 	if isKafka4 := f.brokers > 0; isKafka4 && e.Factor > 0 {

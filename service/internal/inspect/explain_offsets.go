@@ -59,7 +59,7 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 	}
 
 	const unread = -2
-	suspects, err := h.fetch(ctx, lease, suspects, true, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
+	suspects, err := h.fetchOffsets(ctx, lease, suspects, true, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
 		if p.ErrorCode == kafkawire.ErrTopicAuthorizationFailed {
 			e.DescriptionNotSeen = offsetsDenied
 		}
@@ -73,7 +73,7 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 		return suspects, err
 	}
 
-	return h.fetch(ctx, lease, suspects, false, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
+	return h.fetchOffsets(ctx, lease, suspects, false, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
 		before, known := h[e][id]
 		return p.Offset, known && (before == unread || before == p.Offset)
 	})
@@ -81,16 +81,17 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open transaction.
-// It calls keep for each partition in a response. If the partition looks blocked, keep returns an offset and true. fetch
-// stores that offset in h, so that a later check can tell whether the group has advanced.
-func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
-	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
+// fetchOffsets sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open
+// transaction. It calls blockedOffset for each partition in a response. That callback returns an offset and true if the
+// partition looks blocked. The offset is then stored in h, so that a later check can tell whether the group has
+// advanced.
+func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
+	blockedOffset func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
 	reqs := make([]kafkawire.Request, len(suspects))
 	resps := make([]kafkawire.Response, len(suspects))
 	for n, e := range suspects {
-		topics := h.selection(e)
+		topics := h.partitionsToFetch(e)
 		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: requireStable}
 		resps[n] = new(kafkawire.OffsetFetchResponse)
 	}
@@ -114,7 +115,7 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 		for _, topic := range resp.Topics.Items() {
 			for _, p := range topic.Partitions {
 				id := topicPartition{topic.Name, p.Partition}
-				if offset, ok := keep(e, id, p); ok {
+				if offset, ok := blockedOffset(e, id, p); ok {
 					kept[id] = offset
 				}
 			}
@@ -128,14 +129,14 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	return remaining, err
 }
 
-// selection returns the partitions to ask about in a group's next OffsetFetch request. At first, these are all partitions
-// of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
-// [pendingOffsets]).
+// partitionsToFetch returns the partitions to ask about in a group's next OffsetFetch request. At first, these are all
+// partitions of the topics that the group consumes. Later, they are only those on which the group may still be stuck
+// (see [pendingOffsets]).
 //
-// If the group's topics are unknown or have too many partitions, selection returns nil. Kafka then returns
-// only the partitions that have a committed offset. That is a last resort, because it misses a partition
-// whose very first commit is stuck.
-func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
+// If the group's topics are unknown or have too many partitions, partitionsToFetch returns nil. The request then names
+// no partitions, and Kafka returns only those that have a committed offset. That is a last resort, because it misses a
+// partition whose very first commit is stuck.
+func (h pendingOffsets) partitionsToFetch(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {
 		byTopic[id.topic] = append(byTopic[id.topic], id.partition)

@@ -15,12 +15,12 @@ const (
 	// searchTimeout limits how long Explain waits for the brokers to list their keys, for example to suggest a similar
 	// name.
 	searchTimeout = 2 * time.Second
-	// The search for a similar name has a cache. A result is cached only if the search covered more than longList keys, and
-	// stays cached for at most keepSimilar. Without the cache, running "coordsvc watch" on a key that does not exist would
-	// make the brokers list all keys every second.
-	longList    = 5_000
-	keepSimilar = time.Minute
-	maxSearches = 100
+	// Explain caches the name that it suggests for a misspelled key, for at most searchCacheTTL. It does so only if the
+	// search covered more than longSearchKeys keys. Without the cache, running "coordsvc watch" on a key that does not
+	// exist would make the brokers list all keys every second.
+	longSearchKeys = 5_000
+	searchCacheTTL = time.Minute
+	maxSearches    = 100
 )
 
 // suggest looks for likely typos. For each key that does not exist, it sets Description.Similar to the closest existing
@@ -48,21 +48,21 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	soon, cancel := context.WithTimeout(reads.Optional(reads.WithoutLinger(ctx)), searchTimeout)
 	defer cancel()
 	lists := i.Keys(soon, view, &view.Topics[0], view.Brokers)
-	names, searched := closest(ctx, keysOfAll(unresolved), lists, maySee)
+	names, searched := closestNames(ctx, keysOfAll(unresolved), lists, maySee)
 
 	reusable := q.MaySee == nil || q.Caller != "" // a filtered result can be cached only for a known caller
 	for n, name := range names {
 		unresolved[n].Description.Similar = name
-		if reusable && searched > longList {
+		if reusable && searched > longSearchKeys {
 			i.searches.put(searchID{q.KeyType, unresolved[n].Key, q.Caller}, name)
 		}
 	}
 }
 
-// closest returns, for each key, the most similar other name in lists, or "" if none is within a few typos. It skips the
-// names that maySee rejects. The second result is how many names it went through. If ctx ends during a long search,
-// closest returns no names.
-func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
+// closestNames returns, for each key, the most similar name in lists other than the key itself, or "" if none is within
+// a few typos. It skips the candidates that maySee rejects. The second result is how many candidates it went through. If
+// ctx ends during a long search, the first result is nil.
+func closestNames(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {
 		typed[n] = spelling.NewTyped(key)
@@ -73,7 +73,7 @@ func closest(ctx context.Context, keys []string, lists []Keys, maySee func(strin
 	for _, of := range lists {
 		for _, other := range of.List {
 			searched++
-			if searched%longList == 0 && ctx.Err() != nil {
+			if searched%longSearchKeys == 0 && ctx.Err() != nil {
 				return nil, searched
 			}
 			if !maySee(other.ID) {
@@ -116,13 +116,13 @@ func (s *searches) get(id searchID) (string, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	name, known := s.result[id]
-	return name, known && time.Since(s.since) < keepSimilar
+	return name, known && time.Since(s.since) < searchCacheTTL
 }
 
 func (s *searches) put(id searchID, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(s.since) >= keepSimilar || len(s.result) == maxSearches {
+	if time.Since(s.since) >= searchCacheTTL || len(s.result) == maxSearches {
 		s.since, s.result = time.Now(), map[searchID]string{}
 	}
 	s.result[id] = name

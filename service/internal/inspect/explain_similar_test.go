@@ -62,7 +62,7 @@ func TestExplainSuggestsTheMostSimilarKeyForAMisspelledOne(t *testing.T) {
 			want = append(want, cmp.Or(near...))
 		}
 
-		got, _ := closest(t.Context(), keys, lists, maySee)
+		got, _ := closestNames(t.Context(), keys, lists, maySee)
 		require.Equal(t, want, got, keys)
 	}
 }
@@ -70,12 +70,12 @@ func TestExplainSuggestsTheMostSimilarKeyForAMisspelledOne(t *testing.T) {
 func TestSearchForSimilarNamesStopsWhenTheContextIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	names, searched := closest(ctx, []string{"orders-x"}, numberedLists("orders-%d", 3*longList), func(string) bool {
+	names, searched := closestNames(ctx, []string{"orders-x"}, numberedLists("orders-%d", 3*longSearchKeys), func(string) bool {
 		cancel()
 		return true
 	})
 	require.Nil(t, names, "an unfinished search returns nothing, because it may have missed a closer name")
-	require.Equal(t, longList, searched)
+	require.Equal(t, longSearchKeys, searched)
 }
 
 func BenchmarkClosest(b *testing.B) {
@@ -94,7 +94,7 @@ func BenchmarkClosest(b *testing.B) {
 				keys = append(keys, fmt.Sprintf(shape.key, 900_000+n))
 			}
 			for b.Loop() {
-				closest(b.Context(), keys, lists, seesAll)
+				closestNames(b.Context(), keys, lists, seesAll)
 			}
 		})
 	}

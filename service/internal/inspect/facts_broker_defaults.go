@@ -19,10 +19,10 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault calls [Inspector.readDefault] without waiting for the list of user topics. That method needs a topic
-// that inherits min.insync.replicas, so internalDefault passes an internal one. It returns the zero value if no internal
-// topic inherits the setting.
-func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
+// readDefaultEarly returns the brokers' highest default min.insync.replicas, without waiting for the list of user
+// topics. [Inspector.readDefault] needs a topic that inherits the setting, so readDefaultEarly passes it an internal
+// topic. The result is the zero value if no internal topic inherits the setting.
+func (i *Inspector) readDefaultEarly(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
 		return brokerDefault{}

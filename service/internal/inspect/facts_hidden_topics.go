@@ -44,7 +44,7 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	})
 	for n, v := range each(brokers, func(node int32) Visibility { return i.hiddenOn(ctx, f, node) }) {
 		if v.Unlisted != (Cause{}) {
-			v = v.guess(wildcard())
+			v = v.guessFromRandomTopic(wildcard())
 			v.NoACLs = i.cluster.OffersNoACLs()
 		}
 		all[brokers[n]] = v
@@ -52,10 +52,10 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess is the fallback when the search for hidden topics is incomplete. Its arguments say whether Kafka let coordsvc
-// describe a random topic name. In practice only a wildcard permission covers a random name, so success suggests that
-// coordsvc sees all topics (see [Visibility.Likely]).
-func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
+// guessFromRandomTopic is the fallback when the search for hidden topics is incomplete. Its arguments say whether Kafka
+// let coordsvc describe a random topic name. In practice only a wildcard permission covers a random name, so success
+// suggests that coordsvc sees all topics (see [Visibility.Likely]).
+func (v Visibility) guessFromRandomTopic(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
 		return Visibility{Unlisted: Cause{Text: "the broker doesn't support Metadata v4, so a check could create a topic"}}

@@ -78,8 +78,8 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 		return err
 	}
 
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.confirmLock <- struct{}{}
+	defer func() { <-s.confirmLock }()
 
 	if s.changed || !s.disagrees(found, s.topic) {
 		return nil
@@ -107,15 +107,15 @@ type resizeCheck struct {
 	keys   []string
 	lookUp LookUp
 
-	// turn is a channel used as a lock, so that only one goroutine at a time calls [resizeCheck.confirm]. The first
-	// goroutine's result usually saves the others from making that call.
-	turn    chan struct{} // guards the fields below
-	topic   *Topic
-	changed bool
+	// confirmLock is a channel used as a lock, so that only one goroutine at a time calls [resizeCheck.confirm]. The
+	// first goroutine stores its result in the fields below, so the others can usually skip that call.
+	confirmLock chan struct{} // guards the fields below
+	topic       *Topic
+	changed     bool
 }
 
 func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
-	s := &resizeCheck{keyType: topic.KeyType, lookUp: lookUp, turn: make(chan struct{}, 1), topic: topic}
+	s := &resizeCheck{keyType: topic.KeyType, lookUp: lookUp, confirmLock: make(chan struct{}, 1), topic: topic}
 	for n := range uint32(resizeCheckKeys) {
 		key := scatteredKey(n)
 		if s.keyType == kafkawire.KeyTypeShare {

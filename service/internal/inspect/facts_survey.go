@@ -110,17 +110,17 @@ func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, ex
 func (s *Survey) addLoading(topic *Topic) {
 	count := s.Counts[topic.KeyType]
 	for _, node := range topic.Leaders() {
-		if topic.ledWith(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
+		if topic.partitionsWithResponse(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
 			count.loading = append(count.loading, node)
 		}
 	}
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic prevents false alarms after an internal topic's partition count has changed. coordsvc tests each leader
-// with keys chosen for the new count, but a broker uses the old count until it restarts. A healthy leader can therefore
-// reject the keys, so discardTopic drops the test results.
-func (s *Survey) discardTopic(topic *Topic) {
+// discardProbeResults prevents false alarms after an internal topic's partition count has changed. coordsvc probes each
+// leader with keys chosen for the new count, but a broker uses the old count until it restarts. A healthy leader can
+// therefore reject the keys, so discardProbeResults clears topic.Responses.
+func (s *Survey) discardProbeResults(topic *Topic) {
 	clear(topic.Responses)
 
 	// The transaction topic has a second false alarm to remove. After its partition count changes, a coordinator may keep

@@ -130,13 +130,13 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 // partition is still loading, it sets k.Incomplete. The result is true if asking the broker again wouldn't help. Call
 // [Inspector.askLeader] first, and pass on the Cause from that call.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
-	left := topic.ledWith(k.Node, partitions.HasLeft)
-	refused := topic.ledWith(k.Node, partitions.Refuses)
+	left := topic.partitionsWithResponse(k.Node, partitions.HasLeft)
+	refused := topic.partitionsWithResponse(k.Node, partitions.Refuses)
 	k.probeDenied = why.MissingACL != ACL{}
 	k.Incomplete = Cause{}
 
 	switch {
-	case listSaysLoading, topic.ledWith(k.Node, partitions.Loads) != nil:
+	case listSaysLoading, topic.partitionsWithResponse(k.Node, partitions.Loads) != nil:
 		topic.Responses.set(refused, partitions.Loads)
 		k.Incomplete = stillLoading
 		return false

@@ -68,7 +68,7 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	// servesMadeUpKey reports whether a leader has answered a request about a made-up key without an error.
 	// Pass only the brokers in nodes. Other goroutines may still be writing the other brokers' responses, so
 	// reading those would be a data race.
-	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
+	servesMadeUpKey := func(node int32) bool { return topic.partitionsWithResponse(node, partitions.Serves) != nil }
 
 	// If ACLs let coordsvc describe even a made-up transactional id, they probably have a wildcard for all ids. Without that
 	// evidence, check whether ACLs hide some keys from the count.

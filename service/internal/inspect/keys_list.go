@@ -17,7 +17,7 @@ import (
 // partition. If the internal topic is missing, it returns a [*CannotCreateError] or [ErrNoTopic].
 func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (*Listing, error) {
 	began := time.Now()
-	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, complete: i.completeView, quorum: quorumIfQuick})
+	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, addFacts: i.completeView, quorum: quorumIfQuick})
 	if err != nil {
 		return nil, err
 	}

@@ -29,14 +29,14 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 
 	isSuspect := func(node int32) bool { return connections[node] == pool.BrokerSuspect }
 	view, err := i.currentView(ctx, viewPlan{
-		quorum:    quorumIfQuick,
-		rollWait:  quickQuorum,
-		mayAsk:    func(node int32) bool { return connections[node] == pool.BrokerUp || isSuspect(node) },
-		concerned: func(view *View) partitions.Nodes { return view.Brokers.Where(isSuspect) },
-		read: func(ctx context.Context, roll *rollCall, _ time.Time) (*View, error) {
+		quorum:          quorumIfQuick,
+		rollWait:        quickQuorum,
+		mayAsk:          func(node int32) bool { return connections[node] == pool.BrokerUp || isSuspect(node) },
+		relevantBrokers: func(view *View) partitions.Nodes { return view.Brokers.Where(isSuspect) },
+		readView: func(ctx context.Context, roll *rollCall, _ time.Time) (*View, error) {
 			return askAny(ctx, i.cluster, roll.sources, i.readBrokersOnly)
 		},
-		complete: func(context.Context, *View) error { return nil },
+		addFacts: func(context.Context, *View) error { return nil },
 	})
 	if err != nil {
 		return nil, err

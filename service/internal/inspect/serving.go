@@ -43,8 +43,9 @@ func (t *Topic) addLostLeaders(lost partitions.LostLeaders) {
 	}
 }
 
-// ledWith returns the indexes of the partitions that the node leads and whose recorded response is r.
-func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
+// partitionsWithResponse returns the indexes of the node's partitions for which t.Responses holds r. It considers only
+// the partitions that the node leads.
+func (t *Topic) partitionsWithResponse(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {
 		if p := &t.Partitions[n]; p.Leader == node && t.Responses.Of(p.Index) == r {
 			indexes = append(indexes, p.Index)
@@ -108,9 +109,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker rejects a partition, askLeader may retry for up to refusalTimeout. It returns a Cause if it got no usable
-// answer, and true if it retried.
-func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
+// the broker rejects a partition, askLeader may retry for up to refusalTimeout. The Cause is set if there was no usable
+// answer.
+func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, didRetry bool) {
 	var led []int32
 	for n := range topic.Partitions {
 		if p := &topic.Partitions[n]; p.Leader == node {
@@ -127,26 +128,26 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	began := time.Now()
 	retryCtx, cancel := halfOf(ctx)
 	defer cancel()
-	for unresolved := led; ; late = true {
+	for unresolved := led; ; didRetry = true {
 		why, err := i.probeLeader(ctx, view, topic, node, unresolved)
 		if err != nil {
 			b := i.noteResult(view, node, err)
 			topic.Responses.set(unresolved, responseAfter(b))
-			return Cause{Text: b.Cause, Failed: true}, late
+			return Cause{Text: b.Cause, Failed: true}, didRetry
 		}
 		if why != (Cause{}) {
-			return why, late
+			return why, didRetry
 		}
 
-		unresolved = topic.ledWith(node, partitions.Refuses)
+		unresolved = topic.partitionsWithResponse(node, partitions.Refuses)
 		// Before Kafka 4.0, a broker simply rejects requests for partitions that are waiting for their turn to load. So if one
 		// partition is loading, assume that the rejected ones are queued behind it.
-		if topic.ledWith(node, partitions.Loads) != nil {
+		if topic.partitionsWithResponse(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
-			return Cause{}, late
+			return Cause{}, didRetry
 		}
 		if unresolved == nil || time.Since(began) >= refusalTimeout || pause(retryCtx, loadingPause) != nil {
-			return Cause{}, late
+			return Cause{}, didRetry
 		}
 	}
 }
@@ -255,12 +256,12 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
-	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
+	unserved := slices.Concat(t.partitionsWithResponse(node, partitions.Refuses), t.partitionsWithResponse(node, partitions.Loads))
 
-	// A partition that still has its first leader started out empty, so it had no data that could fail to load. After a
-	// leader change, an unserved partition may be a real failure.
-	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
-	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
+	// If a partition's leader has never changed, the partition started out empty, so it had no data that could fail to
+	// load. After a leader change, an unserved partition may be a real failure.
+	leaderHasChanged := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
+	if unserved == nil || slices.ContainsFunc(unserved, leaderHasChanged) {
 		return Cause{}
 	}
 	t.Responses.set(unserved, partitions.CannotTell)
@@ -316,7 +317,7 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 
 	// The broker may still lead a partition although it rejected our key for that partition. It then probably uses an old
 	// partition count, and hashed the key to a different partition (see facts_partition_count.go). So discard the rejection.
-	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
+	stillLed := slices.DeleteFunc(own.partitionsWithResponse(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
 }

@@ -198,12 +198,12 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	}
 
 	ctx = reads.WithoutLinger(ctx)
-	var serves, hasList atomic.Bool
+	var anyKeyServed, listIsFinal atomic.Bool
 	var probed atomic.Int32
 	var mu sync.Mutex
 	failures := each(nodes, func(node int32) error {
 		// Ask about all the keys. A sample might contain only keys that ACLs deny, or that other brokers coordinate.
-		denials, err := askNodeOrAddress(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
+		denials, err := askNodeOrAddress(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &anyKeyServed))
 		mu.Lock()
 		maps.Copy(search.denied, denials)
 		mu.Unlock()
@@ -218,26 +218,26 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			onConclusive()
 		}
 
-		if hasTime := pause(ctx, 0) == nil; hasTime && !serves.Load() {
+		if hasTime := pause(ctx, 0) == nil; hasTime && !anyKeyServed.Load() {
 			listed := i.Keys(ctx, view, topic, []int32{node})[0]
 			if len(listed.List) > 0 {
-				serves.Store(true)
+				anyKeyServed.Store(true)
 			} else if !listed.isCutShort() || listed.Incomplete.cannotList {
-				hasList.Store(true)
+				listIsFinal.Store(true)
 			}
 		}
 
 		// The caller need not wait for the other brokers once this one has shown that the topic exists. An empty list of keys
 		// is also accepted as final, and so is a broker that doesn't support or allow listing.
-		if serves.Load() || hasList.Load() {
+		if anyKeyServed.Load() || listIsFinal.Load() {
 			onConclusive()
 		}
 
 		return err
 	})
 
-	search.serves = serves.Load()
-	if !search.serves && !hasList.Load() {
+	search.serves = anyKeyServed.Load()
+	if !search.serves && !listIsFinal.Load() {
 		search.err = cmp.Or(failures...)
 	}
 
@@ -245,8 +245,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 }
 
 // probeUntil returns a [request] that asks one broker whether it coordinates any of the keys. If so, the request stores
-// true in *serves and stops early. The request's result holds the error code of each key for which access was denied.
-func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
+// true in *anyKeyServed and stops early. The request's result holds the error code of each key for which access was
+// denied.
+func probeUntil(t kafkawire.KeyType, keys []string, anyKeyServed *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}
 		for some := range slices.Chunk(keys, probesPerRound) {
@@ -255,12 +256,12 @@ func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request
 				if denied(code) {
 					denials[some[n]] = code
 				} else if served(code) || code == kafkawire.ErrCoordinatorLoadInProgress {
-					serves.Store(true)
+					anyKeyServed.Store(true)
 				}
 			}
 
-			// The requests to all brokers share the flag, so each can stop as soon as any broker serves a key.
-			if err != nil || serves.Load() {
+			// The requests to all brokers share anyKeyServed, so each can stop as soon as any broker serves a key.
+			if err != nil || anyKeyServed.Load() {
 				return denials, err
 			}
 		}

@@ -295,7 +295,7 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
 	}
-	settings, err := i.describeAtAny(ctx, view.sources(), view.names(Hidden))
+	settings, err := i.describeAtAny(ctx, view.sources(), view.topicNamesToDescribe(Hidden))
 	for n := range view.Topics {
 		if settings[view.Topics[n].Name].deleted {
 			view.Topics[n].State = Missing
@@ -343,9 +343,9 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the names of the topics in the given state, for a DescribeConfigs request. It omits a topic if Kafka has
-// recently denied access to that topic's configs.
-func (view *View) names(state TopicState) (names []string) {
+// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. It omits a
+// topic if Kafka has recently denied access to that topic's configs.
+func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
 			names = append(names, view.Topics[i].Name)
@@ -374,7 +374,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	var settings map[string]Settings
 	var err error
 	var wait sync.WaitGroup
-	present := view.names(Present)
+	present := view.topicNamesToDescribe(Present)
 	wait.Go(func() { settings, err = i.describeAtAny(ctx, view.sources(), present) })
 	whileWaiting()
 	wait.Wait()

@@ -99,7 +99,7 @@ func (i *Inspector) distrustUnidentified(view *View) {
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
 			// rejections say nothing about the partitions, so discard them.
-			refused := topic.ledWith(node, partitions.Refuses)
+			refused := topic.partitionsWithResponse(node, partitions.Refuses)
 			topic.Responses.set(refused, partitions.NotReached)
 			inDoubt = inDoubt || refused != nil
 		}
@@ -159,7 +159,7 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 	if p := i.findAddressProblem(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
 		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
-		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotReached)
+		topic.Responses.set(topic.partitionsWithResponse(keys.Node, partitions.Refuses), partitions.NotReached)
 	} else {
 		keys.addressGaps = i.Unidentified(ctx, keys.Node)
 	}

@@ -8,25 +8,25 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A viewPlan holds the options for currentView. The only required field is viewPlan.complete.
+// A viewPlan holds the options for currentView. The only required field is viewPlan.addFacts.
 type viewPlan struct {
 	types []kafkawire.KeyType
 	// afterFirst runs after the first Metadata response, and afterRoll runs after the brokers have returned their broker
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read fetches the view. Nil means [Inspector.bareView]. To keep the view fresh, read must not reuse a Metadata request
-	// that was sent earlier than the time "began". It is not called if the first Metadata response already gave an
-	// up-to-date view.
-	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
-	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
-	// It runs again if currentView has to read the view a second time.
-	complete func(context.Context, *View) error
+	// readView fetches the view, unless the first Metadata response already gave an up-to-date one. Nil means
+	// [Inspector.bareView]. To keep the view fresh, readView must not reuse a Metadata request that was sent earlier
+	// than notBefore.
+	readView func(ctx context.Context, roll *rollCall, notBefore time.Time) (*View, error)
+	// addFacts runs after the view has been read, and adds more facts to it. It runs in parallel with the request for
+	// the quorum, and runs again if currentView has to read the view a second time.
+	addFacts func(context.Context, *View) error
 	quorum   quorumUse
 	// askAll makes currentView ask every broker for its broker list. By default, currentView asks the brokers from
-	// viewPlan.concerned and a few random ones, and asks the rest only if it sees a sign of a fault.
-	askAll    bool
-	concerned func(*View) partitions.Nodes
+	// viewPlan.relevantBrokers and a few random ones, and asks the rest only if it sees a sign of a fault.
+	askAll          bool
+	relevantBrokers func(*View) partitions.Nodes
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
 	// [Inspector.rollWait] lengthens the wait on a slow network, and shortens it if the call's deadline is near.
 	rollWait time.Duration
@@ -94,15 +94,15 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned gets a view of the cluster, and calls plan.complete to add further facts. The time "began" is passed on to
-// plan.read, which must not reuse an older Metadata request.
-func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
+// readPlanned gets a view of the cluster, and calls plan.addFacts on it. It passes notBefore on to plan.readView, which
+// must not reuse a Metadata request that was sent earlier than that.
+func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, notBefore time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
 		// The call's first Metadata response came from an up-to-date broker, so reuse it to save a round trip.
 		view = roll.view
-	case plan.read != nil:
-		view, err = plan.read(ctx, roll, began)
+	case plan.readView != nil:
+		view, err = plan.readView(ctx, roll, notBefore)
 	default:
 		view, err = i.bareView(ctx, roll.sources, plan.types)
 	}
@@ -110,14 +110,14 @@ func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCa
 		return nil, err
 	}
 	view.roll = roll
-	view.began = began
-	return view, plan.complete(ctx, view)
+	view.began = notBefore
+	return view, plan.addFacts(ctx, view)
 }
 
 // View returns the current state of the internal topics for the given key types, including their configs. It also checks
 // every broker, and usually the controller quorum (see [View.Quorum]).
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	return i.viewWithMoves(ctx, viewPlan{types: types, complete: i.completeView, askAll: true})
+	return i.viewWithMoves(ctx, viewPlan{types: types, addFacts: i.completeView, askAll: true})
 }
 
 func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, error) {

@@ -207,11 +207,11 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 type quorumWait struct {
 	mu       sync.Mutex
 	inFlight int
-	// The field since is when the wait began, not counting the time to get the first connection. The field ended is when the
+	// waitStart is when the wait began, which is after the first request got its connection. lastRequestEnd is when the
 	// last request finished.
-	since, ended time.Time
-	refusal      error // the error of the last response, if it shows that the quorum has no leader
-	refusedAt    time.Time
+	waitStart, lastRequestEnd time.Time
+	refusal                   error // the error of the last response, if it shows that the quorum has no leader
+	refusedAt                 time.Time
 }
 
 // timed wraps a request for the quorum's state, so that w records how long the request goes unanswered.
@@ -219,7 +219,7 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 	return func(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		w.mu.Lock()
 		if w.isIdle() {
-			w.since = time.Now()
+			w.waitStart = time.Now()
 		}
 		w.inFlight++
 		w.mu.Unlock()
@@ -229,9 +229,9 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.inFlight--
-		w.ended = time.Now()
+		w.lastRequestEnd = time.Now()
 		if !timedOut(err) {
-			w.since = w.ended
+			w.waitStart = w.lastRequestEnd
 		}
 
 		// When a broker answers that it can't reach a quorum leader, remember that error in w.refusal until a broker answers
@@ -240,7 +240,7 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 		switch {
 		case showsNoLeader(err):
 			w.refusal = err
-			w.refusedAt = w.ended
+			w.refusedAt = w.lastRequestEnd
 		case err == nil, hasErrorCode:
 			w.refusal = nil
 		}
@@ -255,7 +255,7 @@ func (w *quorumWait) duration() time.Duration {
 	if w.isIdle() {
 		return 0
 	}
-	return time.Since(w.since)
+	return time.Since(w.waitStart)
 }
 
 // refusalSince returns the error from the latest response, if that error shows that the quorum has no leader. It ignores a
@@ -269,12 +269,12 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether coordsvc is not waiting for the controller quorum. A request that is sent while w is idle begins
-// a new wait, and resets w.since. The caller holds w.mu.
+// isIdle reports whether coordsvc is not waiting for the controller quorum. A request that is sent while w is idle
+// begins a new wait, and resets w.waitStart. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w stays
-	// busy for minSilence after a timeout. After any other result, w.since equals w.ended.
-	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
+	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w
+	// stays busy for minSilence after a timeout. After any other result, w.waitStart equals w.lastRequestEnd.
+	return w.inFlight == 0 && (w.waitStart.Equal(w.lastRequestEnd) || time.Since(w.lastRequestEnd) > minSilence)
 }
 
 var errNoLeader = errors.New("it has no leader")

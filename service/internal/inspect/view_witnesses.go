@@ -12,8 +12,9 @@ import (
 // square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
 // other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is the size of the sample of brokers that coordsvc asks for their broker lists. In addition to the sample,
-// it asks the brokers that matter to the call, such as those with a replica of a key's partition (see viewPlan.concerned).
+// fewWitnesses is the size of the sample of brokers that coordsvc asks for their broker lists. In addition to the
+// sample, it asks the brokers that matter to the call, such as those with a replica of a key's partition (see
+// viewPlan.relevantBrokers).
 const fewWitnesses = 5
 
 // witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
@@ -23,31 +24,31 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
 		return first.nodes
 	}
-	chosen := partitions.NodesOf(plan.concernedIn(first.view), []int32{first.node}).Where(first.nodes.Has)
-	wanted := len(plan.concernedIn(first.view)) + fewWitnesses
+	chosen := partitions.NodesOf(plan.relevantBrokersIn(first.view), []int32{first.node}).Where(first.nodes.Has)
+	wanted := len(plan.relevantBrokersIn(first.view)) + fewWitnesses
 	others := first.nodes.Without(chosen)
 	rand.Shuffle(len(others), func(a, b int) { others[a], others[b] = others[b], others[a] })
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
 // laterWitnesses chooses more brokers to ask for their broker lists, once the call has read the view and the quorum's
-// state. If either shows a fault, such as a lagging voter, it chooses all listed brokers. Otherwise it chooses those that
-// plan.concerned names, such as the replicas of a key's partition.
+// state. If either shows a fault, such as a lagging voter, it chooses all listed brokers. Otherwise it chooses those
+// that plan.relevantBrokers returns, such as the replicas of a key's partition.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
 		return view.Brokers
 	}
-	return plan.concernedIn(view)
+	return plan.relevantBrokersIn(view)
 }
 
-// concernedIn returns the brokers that matter to the call, such as those with a replica of a key's partition. coordsvc
-// includes them when it checks brokers for stale metadata.
-func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
-	if view == nil || plan.concerned == nil {
+// relevantBrokersIn returns the brokers that matter to the call, such as those with a replica of a key's partition.
+// coordsvc includes them when it checks brokers for stale metadata.
+func (plan viewPlan) relevantBrokersIn(view *View) partitions.Nodes {
+	if view == nil || plan.relevantBrokers == nil {
 		return nil
 	}
-	return plan.concerned(view)
+	return plan.relevantBrokers(view)
 }
 
 // showsFault reports whether the view has a sign of a fault: a partition is leaderless or under-replicated, or coordsvc
@@ -74,7 +75,7 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 }
 
 // replicasOf returns a function that lists the brokers with a replica of any of the keys' partitions. Assign it to
-// viewPlan.concerned to make currentView check those brokers.
+// viewPlan.relevantBrokers to make currentView check those brokers.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
