@@ -14,8 +14,8 @@ import (
 // does answer.
 
 // GuessedFor is how long the Dialer normally relies on a guess that a server is older than Kafka 0.10 (see
-// [negotiation.guess]). The guess may be wrong, so the time is short. Connections that are based on the guess also expire
-// after this time (see [Versions.Guessed]).
+// [negotiation.guessPseudoVersion]). The guess may be wrong, so the time is short. Connections that are based on the
+// guess also expire after this time (see [Versions.Guessed]).
 const GuessedFor = 20 * time.Second
 
 var (
@@ -72,9 +72,10 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version to remember for a server that seems older than Kafka 0.10, but has not proved it. The
-// Dialer forgets guessedNoAPIVersions soon (see [GuessedFor]), and remembers noAPIVersions for longer.
-func (n *negotiation) guess() kafkawire.Version {
+// guessPseudoVersion chooses what to remember about a server that seems older than Kafka 0.10, but has not proved it.
+// The result is normally guessedNoAPIVersions, which the Dialer forgets soon (see [GuessedFor]). Otherwise it is
+// noAPIVersions, which the Dialer remembers for longer.
+func (n *negotiation) guessPseudoVersion() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		// Requests to this server time out, so each negotiation delays lookups by seconds. The previous negotiation also found
 		// the server to be old, so choose the result that the Dialer remembers longer.

@@ -243,9 +243,9 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit formats the description of a Kafka connection limit as one item in an error message's list of likely causes. It
-// returns the description followed by a comma, or "" if a connection limit can't be the cause.
-func (d *Dialer) orLimit(limit string) string {
+// limitAsLikelyCause helps to build the list of likely causes in an error message. limit describes one of Kafka's
+// connection limits. The result is that text followed by a comma, or "" if a connection limit can't be the cause.
+func (d *Dialer) limitAsLikelyCause(limit string) string {
 	// Kafka applies its connection limits before the TLS handshake. With TLS, the handshake has already succeeded, so no
 	// limit can have caused the failure.
 	if d.cfg.TLS != nil {

@@ -125,7 +125,7 @@ func (h *handshake) explain(err error, d *Dialer) error {
 	case isHangUp(err):
 		advice := d.checkTLSPort()
 		if h.replacesHost() {
-			advice += "; remove kafka.tls.server-name if " + routesBySNI
+			advice += "; remove kafka.tls.server-name if " + sniRoutingPhrase
 		}
 		return Advise(errHandshakeClosed, advice)
 	default:
@@ -203,16 +203,16 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 
 	cause := fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", h.serverName, certificateNames(err.Certificate))
 	if h.replacesHost() {
-		return diagnosis{cause, "this name comes from kafka.tls.server-name, so correct that setting, or remove it if " + routesBySNI}
+		return diagnosis{cause, "this name comes from kafka.tls.server-name, so correct that setting, or remove it if " + sniRoutingPhrase}
 	}
 	return diagnosis{cause,
 		"check that the address in " + addrSetting + " leads to your broker; if it does, connect with a name that the certificate lists, " +
-			"or set kafka.tls.server-name unless " + routesBySNI}
+			"or set kafka.tls.server-name unless " + sniRoutingPhrase}
 }
 
-// routesBySNI is a phrase for advice that warns against kafka.tls.server-name. That setting makes every connection send
-// the same server name, so a proxy that routes by SNI would always pick the same broker.
-const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
+// sniRoutingPhrase tells the user when not to set kafka.tls.server-name. That setting makes every connection send the
+// same server name, so a proxy that routes by SNI would always pick the same broker.
+const sniRoutingPhrase = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHostName = 255
