@@ -15,8 +15,9 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout limits how long callers wait while the pool checks where its addresses lead. [Cluster.forEach] allows more
-// time if the network is slow, or if an ACL hides the brokers' node ids.
+// checkTimeout limits how long callers wait while the pool checks which cluster or broker is behind each address.
+// [Cluster.checkEachBroker] allows more time if the network is slow, or if an ACL forces the pool to use a slower way of
+// finding the brokers' node ids.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -36,13 +37,13 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach calls f concurrently for each broker, and waits for all the calls to finish. One slow broker must not hold up
-// the goroutines that are waiting on k.done. So a timer closes that channel early if the calls take too long (see
-// checkTimeout).
-func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
+// checkEachBroker calls f concurrently for each broker, and waits for all the calls to finish. Other goroutines wait on
+// k.done for the result of the check, and one slow broker must not hold them up. So a timer closes k.done early if the
+// calls take too long (see checkTimeout).
+func (c *Cluster) checkEachBroker(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// If an ACL denies access to broker configs, the pool uses a slower method to find out which broker is behind an
-		// address. That method can sleep for settlePause (see identifyBy), so extend the timeout.
+		// address. That method can sleep for settlePause (see identifyByKeys), so extend the timeout.
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -101,7 +102,7 @@ func (c *Cluster) compareBootstrap(k *check) {
 			return
 		}
 	}
-	c.forEach(k, c.brokersWith((*broker).isUnchecked), c.checkCluster)
+	c.checkEachBroker(k, c.brokersWith((*broker).isUnchecked), c.checkCluster)
 }
 
 // isUnchecked reports whether b is a bootstrap address whose cluster is not known. The caller holds [Cluster.mu].
@@ -145,10 +146,10 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 		return
 	}
 
-	before := b.listed
+	before := b.lastBrokerList
 	c.noteCluster(b, id, list)
 
-	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.listed)
+	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.lastBrokerList)
 	if mayHaveNewIDs {
 		c.assignNodeIDs(resp)
 	}
@@ -204,8 +205,8 @@ func (c *Cluster) CheckAddresses(ctx context.Context) {
 
 func (c *Cluster) identifyAll(k *check) {
 	unreached := c.brokersWith((*broker).neverReached)
-	c.forEach(k, c.brokersWith(func(b *broker) bool {
-		_, known := c.open[b.identified]
+	c.checkEachBroker(k, c.brokersWith(func(b *broker) bool {
+		_, known := c.open[b.identifiedConn]
 		works := b.open() > 0 && !b.health.unhealthy(c.clock.now())
 		hasID := b.node.Load() != kafkawire.NoNode
 		mayLeadToUnreached := b.isAlias() && len(unreached) > 0

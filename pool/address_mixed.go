@@ -93,10 +93,10 @@ func (c *Cluster) checkBrokerLists() *check {
 // suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. Two addresses seem
 // to lead to the same cluster if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
-	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
+	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.lastBrokerList) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	for _, b := range all {
-		if !slices.ContainsFunc(suspects, func(suspect *broker) bool { return overlap(b.listed, suspect.listed) }) {
+		if !slices.ContainsFunc(suspects, func(suspect *broker) bool { return overlap(b.lastBrokerList, suspect.lastBrokerList) }) {
 			suspects = append(suspects, b)
 		}
 	}
@@ -122,7 +122,7 @@ func (c *Cluster) compare(suspects []*broker) {
 	if err != nil {
 		for _, b := range suspects {
 			if b.open() == 0 { // the address is down, so its list may be old
-				b.listed = nil
+				b.lastBrokerList = nil
 				b.agreesWith = nil
 			}
 		}
@@ -146,7 +146,7 @@ func (c *Cluster) compare(suspects []*broker) {
 func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
 	a, b, err := c.readProfiles(ctx, first, second, (*profile).readListeners)
 	switch {
-	case err != nil || !a.isDisjointFrom(b) || a.advertises(b.brokers) || b.advertises(a.brokers):
+	case err != nil || !a.isDisjointFrom(b) || a.hasListenerIn(b.brokers) || b.hasListenerIn(a.brokers):
 		return nil, err
 	case a.contradicts(b) && b.contradicts(a):
 		return differentLists(a, b, "belong to different clusters"), nil
@@ -241,17 +241,18 @@ func (p *profile) readListeners(ctx context.Context, l *Lease) (err error) {
 
 func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	p.topicIDs, p.topics = map[[16]byte]bool{}, map[uint64]bool{}
-	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
+	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsDecoder{profile: p})
 }
 
-// topicsInto decodes a Metadata response into a [profile], so that the topics of two clusters can be compared. To save
-// memory, it decodes one topic at a time. It keeps only the topic's id, and a hash of the name, id and replica assignment.
-type topicsInto struct {
+// A topicsDecoder decodes a Metadata response into a [profile], so that the topics of two clusters can be compared. To
+// save memory, it decodes one topic at a time, and keeps only two values for each: the topic's id, and a hash that
+// covers its name, id and replica assignment.
+type topicsDecoder struct {
 	kafkawire.MetadataResponse
 	profile *profile
 }
 
-func (r *topicsInto) Decode(src []byte, v kafkawire.Version) error {
+func (r *topicsDecoder) Decode(src []byte, v kafkawire.Version) error {
 	return r.DecodeEachTopic(src, v, func(t *kafkawire.MetadataTopic) {
 		if t.TopicID != ([16]byte{}) {
 			r.profile.topicIDs[t.TopicID] = true
@@ -276,11 +277,11 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether list shows p's broker at one of the addresses in p.listeners. If so, the list probably comes
-// from the same cluster as p. Comparing list with p.brokers would not be enough, because a cluster returns different
-// addresses on each listener, such as INTERNAL and EXTERNAL.
-func (p *profile) advertises(list brokerList) bool {
-	return slices.Contains(p.listeners, list.addrOf(p.node))
+// hasListenerIn reports whether listedBrokers shows the profiled broker at the address of one of its own listeners. If
+// so, listedBrokers probably comes from that broker's cluster. Comparing listedBrokers with p.brokers would not be
+// enough, because a cluster returns different addresses on each listener, such as INTERNAL and EXTERNAL.
+func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
+	return slices.Contains(p.listeners, listedBrokers.addrOf(p.node))
 }
 
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
@@ -288,7 +289,7 @@ func (p *profile) advertises(list brokerList) bool {
 func (p *profile) contradicts(other *profile) bool {
 	// A proxy that rewrites the addresses in Metadata can make one cluster look like two. The first condition rules that
 	// out, by checking that p's broker lists itself at an address from its own config.
-	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
+	return p.hasListenerIn(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.hasListenerIn(other.brokers)
 }
 
 // differences returns the set of differences that suggest that the two profiles come from different clusters. An example

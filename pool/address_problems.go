@@ -89,7 +89,7 @@ func (c *Cluster) noteProblems() {
 		case b.sharedBy != nil:
 			list = append(list, sharedAddress(b))
 		case c.leadsToWrongBroker(b):
-			list = append(list, c.wrongBroker(b.identified, b.node.Load(), b.identified.leadsTo))
+			list = append(list, c.wrongBroker(b.identifiedConn, b.node.Load(), b.identifiedConn.leadsTo))
 		}
 	}
 	list = append(list, c.advertisedUnreachable()...)
@@ -251,11 +251,12 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	// A crashed broker is unreachable too, but nothing is wrong with its address. So drop the brokers that may
 	// simply be down.
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
-		// The broker seems to be running if it responds at a bootstrap address, or if Metadata has kept listing it.
-		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
+		// The broker seems to be running if it responds at a bootstrap address, or if Metadata has listed it for longer than
+		// it would list a crashed broker.
+		seemsRunning := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
 		// If a bootstrap address works but every advertised address fails, suspect the network rather than a crash. Do the
 		// same if other brokers respond through the address map, and this broker has no entry there.
-		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
+		return !allFail && !seemsRunning && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
 	})
 	if len(failing) == 0 {
 		return nil

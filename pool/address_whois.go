@@ -38,7 +38,7 @@ var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 // the result for the connection. expectedID is the caller's best guess, which identify tests first (see askByConfigs).
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
-		return c.noteID(l, l.conn.leadsTo), nil
+		return c.reconcileNodeID(l, l.conn.leadsTo), nil
 	}
 	node, err := c.askByConfigs(ctx, l, expectedID)
 	for _, ask := range []func(context.Context, *Lease, int32) (int32, error){c.askByVersions, c.askByGroups} {
@@ -57,12 +57,13 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 		return c.leadsTo(l.broker), nil
 	}
 
-	return c.noteID(l, node), nil
+	return c.reconcileNodeID(l, node), nil
 }
 
-// noteID records that the lease's connection leads to the given node, and returns that id. If node is NoNode, it returns
-// the id that the pool has learned from another open connection to the same address, if there is one.
-func (c *Cluster) noteID(l *Lease, node int32) int32 {
+// reconcileNodeID records the id of the broker on the lease's connection, and returns the best id that the pool knows.
+// That is normally node. If node is NoNode, it is the id learned from another open connection to the same address, if
+// any.
+func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,13 +71,13 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 		cn.identified, cn.leadsTo = true, node
 		return known
 	}
-	changed := b.identified != cn || cn.leadsTo != node
+	changed := b.identifiedConn != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// The pool uses one connection, b.identified, to tell which broker is behind this address. While that connection is open
-	// and leads to the wrong broker, don't replace it, or the problem would no longer be reported.
-	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
-		b.identified = cn
+	// The pool uses one connection, b.identifiedConn, to tell which broker is behind this address. While that connection is
+	// open and leads to the wrong broker, don't replace it, or the problem would no longer be reported.
+	if changed && (b.identifiedConn == cn || !c.leadsToWrongBroker(b)) {
+		b.identifiedConn = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
 			c.noteProblems()
 		}
@@ -199,10 +200,10 @@ func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now() + int64(chec
 // leadsTo returns the id of the broker that actually responds at b's address. It returns NoNode if that broker has not
 // been identified on a connection that is still open. The caller holds c.mu.
 func (c *Cluster) leadsTo(b *broker) int32 {
-	if _, open := c.open[b.identified]; !open {
+	if _, open := c.open[b.identifiedConn]; !open {
 		return kafkawire.NoNode
 	}
-	return b.identified.leadsTo
+	return b.identifiedConn.leadsTo
 }
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.

@@ -14,14 +14,14 @@ import (
 // come from one connection, so this works even if the broker's metadata is stale.
 
 const (
-	// settlePause is how long identifyBy waits before it double-checks an unexpected broker id, so that a leader change can
-	// finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as the
-	// coordinator. Broker 1 then looks like broker 2.
+	// settlePause is how long identifyByKeys waits before it double-checks an unexpected broker id, so that a leader change
+	// can finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as
+	// the coordinator. Broker 1 then looks like broker 2.
 	settlePause = 500 * time.Millisecond
-	// inferredFor limits the remaining lifetime of a connection once identifyBy has concluded that it leads to the wrong
-	// broker. The conclusion may be a mistake, and the pool checks each connection only once. Replacing the connection
-	// brings a new check.
-	inferredFor = time.Minute
+	// suspectConnLifetime is how much longer a connection may live after identifyByKeys finds that it leads to the wrong
+	// broker. That finding may be a mistake, and the pool checks each connection only once. So the connection must expire
+	// soon, to let the pool check its replacement.
+	suspectConnLifetime = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
@@ -45,11 +45,11 @@ var madeUpGroups = func() (keys []string) {
 // end. For a wrong broker, the error wraps a *[AddressProblem]. If the check is inconclusive, Identify
 // returns nil. You can skip the call if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
-	seen, err := l.identifyBy(ctx, l.node, t, keys)
+	seen, err := l.identifyByKeys(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
 		return err
 	}
-	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
+	return l.cluster.requireNode(l, l.node, l.cluster.reconcileNodeID(l, seen.node))
 }
 
 // askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about made-up group names (see
@@ -59,13 +59,13 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
 	}
-	seen, err := l.identifyBy(ctx, expected, kafkawire.KeyTypeGroup, madeUpGroups)
+	seen, err := l.identifyByKeys(ctx, expected, kafkawire.KeyTypeGroup, madeUpGroups)
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
 	// Some Kafka-compatible servers serve every group on every node, so the groups say nothing about a node's id. A
 	// NOT_COORDINATOR response rules out a server of that kind. Without one, don't conclude that this is the wrong broker.
-	if seen.node != expected && !seen.refuses {
+	if seen.node != expected && !seen.sawNotCoordinator {
 		return kafkawire.NoNode, err
 	}
 	return seen.node, err
@@ -73,15 +73,15 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 
 // keyEvidence is what [Lease.probeKeys] has learned about a broker's id by asking it about groups or transactional ids.
 type keyEvidence struct {
-	node    int32 // the coordinator that the broker names for the keys that it serves; NoNode if it names none or several
-	refuses bool  // the broker returned NOT_COORDINATOR for at least one key
-	denied  bool  // an ACL denied a probe
+	node              int32 // the coordinator that the broker names for the keys it serves; NoNode if none or several
+	sawNotCoordinator bool  // the broker returned NOT_COORDINATOR for at least one key
+	denied            bool  // an ACL denied a probe
 }
 
-// identifyBy finds out a broker's id from the keys that the broker coordinates. The result can be wrong right after a
-// partition has moved. So if the id is not the expected one, identifyBy checks again after settlePause. It returns an
-// unexpected id only if both checks agree.
-func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
+// identifyByKeys finds out a broker's id from the keys that the broker coordinates. The result can be wrong right after
+// a partition has moved. So if the id is not the expected one, identifyByKeys checks again after settlePause. It returns
+// an unexpected id only if both checks agree.
+func (l *Lease) identifyByKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
 		return first, err
@@ -93,7 +93,7 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	}
 	second, err := l.probeKeys(ctx, expected, t, keys)
 	if second.node == first.node {
-		l.conn.expires = min(l.conn.expires, l.cluster.clock.now()+int64(inferredFor))
+		l.conn.expires = min(l.conn.expires, l.cluster.clock.now()+int64(suspectConnLifetime))
 	} else if second.node != expected {
 		second.node = kafkawire.NoNode
 	}
@@ -126,7 +126,7 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNone:
 				served = append(served, some[n])
 			case kafkawire.ErrNotCoordinator:
-				seen.refuses = true
+				seen.sawNotCoordinator = true
 			default:
 				// Give up, and note whether an ACL is the cause. If the cause is a partition that is still loading, the broker's
 				// state may be minutes out of date. Broker 1 could then still serve a key whose coordinator is now broker 2, and

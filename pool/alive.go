@@ -75,7 +75,7 @@ func (l *Lease) mayPingWithoutList() bool {
 	defer l.cluster.mu.Unlock()
 	b := l.broker
 	hasVersions := !l.conn.Versions().Assumed
-	return hasVersions && b.discovered && len(b.listed) >= manyBrokers && !b.cutOff && l.conn.Accepted()
+	return hasVersions && b.discovered && len(b.lastBrokerList) >= manyBrokers && !b.cutOff && l.conn.Accepted()
 }
 
 // listBrokers fetches the broker list with the cheapest possible Metadata request, and checks the cluster id in the
@@ -218,8 +218,8 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identified = false
-	if b.identified == cn {
-		b.identified = nil
+	if b.identifiedConn == cn {
+		b.identifiedConn = nil
 	}
 
 	b.dialSucceeded(cn)

@@ -47,10 +47,10 @@ type broker struct {
 	removed          bool                       // the pool has dropped this address
 	listedAt         int64                      // when Metadata began to list this address
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
-	identified       *conn                      // the connection on which we checked which broker this address leads to
+	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
-	listed           brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // b.listed in a form that can be compared by pointer; nil if it lacks b.addr
+	lastBrokerList   brokerList                 // the brokers in this broker's latest Metadata response
+	agreesWith       *sharedList                // b.lastBrokerList, but comparable by pointer; nil if it lacks b.addr
 	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
@@ -129,9 +129,9 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released is called when cn comes back to the pool. If the broker has accepted cn (see [kafkaconn.Conn.Accepted]),
-// released records that the broker works.
-func (b *broker) released(cn *conn) {
+// noteReleasedConn is called when cn comes back to the pool. It records that the broker works, if the broker has shown
+// on cn that it will serve us (see [kafkaconn.Conn.Accepted]).
+func (b *broker) noteReleasedConn(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
 		b.logRecovery()

@@ -459,9 +459,9 @@ func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is 
 // which then overwrites that past deadline.
 type expiringConn struct {
 	net.Conn
-	end     func()
-	n       int
-	expired chan struct{}
+	cancelRequest    func()
+	callsUntilCancel int
+	expired          chan struct{}
 }
 
 func (c *expiringConn) SetDeadline(t time.Time) error {
@@ -469,10 +469,10 @@ func (c *expiringConn) SetDeadline(t time.Time) error {
 		defer close(c.expired)
 		return c.Conn.SetDeadline(t)
 	}
-	// Once the test has set c.end, start counting calls, and cancel the request in the nth call.
-	if c.end != nil {
-		if c.n--; c.n == 0 {
-			c.end()
+	// Once the test has set c.cancelRequest, count down the SetDeadline calls, and cancel the request at zero.
+	if c.cancelRequest != nil {
+		if c.callsUntilCancel--; c.callsUntilCancel == 0 {
+			c.cancelRequest()
 			<-c.expired
 		}
 	}
@@ -489,13 +489,13 @@ func TestCancellationThatRacesWithSetDeadlineStillAbortsTheRequest(t *testing.T)
 				ctx, cancel := context.WithCancel(t.Context())
 				var nc *expiringConn
 				c := newCluster(t, network, kafkatest.Addrs(stub), wrapConns(func(raw net.Conn) net.Conn {
-					nc = &expiringConn{Conn: raw, n: n + 1, expired: make(chan struct{})}
+					nc = &expiringConn{Conn: raw, callsUntilCancel: n + 1, expired: make(chan struct{})}
 					return nc
 				}))
 				stub.On(findCoordinator, kafkatest.Silent)
 				lease := acquire(t, c)
 				defer lease.Release()
-				nc.end = cancel
+				nc.cancelRequest = cancel
 
 				began := time.Now()
 				_, err := lookup(ctx, lease, "group")

@@ -150,8 +150,8 @@ func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], wasUsed bool)
 	}
 
 	c.mu.Lock()
-	b.released(cn)
-	b.releaseShare(cn)
+	b.noteReleasedConn(cn)
+	b.removeYieldingConn(cn)
 	if why := c.mustClose(b, cn, now); why != keep {
 		c.mu.Unlock()
 		c.closeInUse(b, res, why)
@@ -236,7 +236,7 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.open, cn)
-	b.releaseShare(cn)
+	b.removeYieldingConn(cn)
 	res.Hijack() // unlike Destroy, Hijack frees puddle's slot immediately
 	b.inUse--
 	if b.open() == 0 {

@@ -136,8 +136,8 @@ func (c *Cluster) LastAddr(node int32) string {
 		if b.discovered && b.node.Load() == node { // the pool has not yet noticed that the broker has left
 			return b.addr
 		}
-		if b.cutOff && b.listed.addrOf(node) != "" {
-			return b.listed.addrOf(node)
+		if b.cutOff && b.lastBrokerList.addrOf(node) != "" {
+			return b.lastBrokerList.addrOf(node)
 		}
 	}
 	return ""

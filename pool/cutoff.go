@@ -41,11 +41,11 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 		return
 	}
 
-	unchanged := from.agreesWith == shared || maps.Equal(list, from.listed)
-	if from.listed != nil && !unchanged { // a broker whose list changes still gets updates, so it is not cut off
+	unchanged := from.agreesWith == shared || maps.Equal(list, from.lastBrokerList)
+	if from.lastBrokerList != nil && !unchanged { // a broker whose list changes still gets updates, so it is not cut off
 		from.peerList = peerList{}
 	}
-	from.listed = list
+	from.lastBrokerList = list
 	from.agreesWith = nil
 	if list.has(strings.ToLower(from.addr)) {
 		from.agreesWith = shared
@@ -59,7 +59,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 	for _, b := range c.brokers {
 		agrees := b.agreesWith == shared // the usual case, in which the lists need not be compared
-		isSeparate := !agrees && b.listed != nil && !overlap(b.listed, list)
+		isSeparate := !agrees && b.lastBrokerList != nil && !overlap(b.lastBrokerList, list)
 		if b == from || isSeparate { // address_mixed.go handles separate clusters
 			continue
 		}
@@ -80,17 +80,17 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.
-	if !overlap(b.listed, otherList) {
+	if !overlap(b.lastBrokerList, otherList) {
 		return false
 	}
 	own := strings.ToLower(b.addr)
-	if b.discovered || b.listed.has(own) {
+	if b.discovered || b.lastBrokerList.has(own) {
 		return !otherList.has(own)
 	}
 
 	// No broker advertises this bootstrap address, so we can't tell which broker is behind it. Check every broker in the
 	// last Metadata response that came from the address.
-	for addr := range b.listed {
+	for addr := range b.lastBrokerList {
 		if !otherList.has(addr) {
 			return true
 		}

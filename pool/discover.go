@@ -49,9 +49,9 @@ func (c *Cluster) refresh() {
 	defer c.work.Done()
 	c.mu.Lock()
 	d := &c.discovery
-	avoid := slices.Clone(d.asked)
-	if d.omittedBy != "" {
-		avoid = append([]string{d.omittedBy}, d.omitted...)
+	avoid := slices.Clone(d.askedAddrs)
+	if d.omittingSender != "" {
+		avoid = append([]string{d.omittingSender}, d.omittedAddrs...)
 	}
 	c.mu.Unlock()
 
@@ -63,17 +63,17 @@ func (c *Cluster) refresh() {
 	defer c.mu.Unlock()
 	now := c.clock.now()
 	d.running = false
-	if len(d.asked) >= c.discovered-1 {
-		d.asked = nil
+	if len(d.askedAddrs) >= c.discovered-1 {
+		d.askedAddrs = nil
 	}
-	d.asked = append(d.asked, asked)
+	d.askedAddrs = append(d.askedAddrs, asked)
 	defer c.wake()
 
 	if err == nil {
 		c.applyMetadata(resp, asked)
 		d.failures, d.foundNoBrokers = 0, c.discovered == 0
 		d.due = now + int64(jittered(refreshInterval))
-		if d.foundNoBrokers || d.omittedBy != "" {
+		if d.foundNoBrokers || d.omittingSender != "" {
 			d.due = now + int64(refreshPause)
 		}
 		return
@@ -240,21 +240,21 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 }
 
 // keepOmitted guards against a stale Metadata response that omits a working broker. It adds healthy, connected brokers
-// back to the map "listed", so that the pool keeps them. A broker loses this protection when two responses in a row, from
+// to keptBrokers, even though the response omits them. A broker loses this protection when two responses in a row, from
 // different addresses, both omit it.
-func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
+func (c *Cluster) keepOmitted(keptBrokers map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
-	before, omitted := d.omittedBy, d.omitted
-	d.omittedBy, d.omitted = "", nil
+	before, omitted := d.omittingSender, d.omittedAddrs
+	d.omittingSender, d.omittedAddrs = "", nil
 	for _, b := range c.brokers {
-		if !b.discovered || listed[b] || b.open() == 0 || !b.health.connected || b.health.unhealthy(now) {
+		if !b.discovered || keptBrokers[b] || b.open() == 0 || !b.health.connected || b.health.unhealthy(now) {
 			continue
 		}
 		if before != "" && before != sender && slices.Contains(omitted, b.addr) {
 			continue // a second broker omits it
 		}
-		d.omittedBy, d.omitted = sender, append(d.omitted, b.addr)
-		listed[b] = true
+		d.omittingSender, d.omittedAddrs = sender, append(d.omittedAddrs, b.addr)
+		keptBrokers[b] = true
 	}
 }
 
@@ -306,16 +306,16 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes from the pool every broker that is not in listed. If such a broker is a bootstrap address, it stays,
-// but loses its node id and no longer counts as discovered. The caller holds c.mu.
-func (c *Cluster) keepOnly(listed map[*broker]bool) {
-	c.discovered = len(listed)
+// keepOnly removes from the pool every broker that is not in keptBrokers. A bootstrap address is the exception: it
+// stays, but loses its node id and no longer counts as discovered. The caller holds c.mu.
+func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
+	c.discovered = len(keptBrokers)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {
-		if listed[b] {
+		if keptBrokers[b] {
 			return false
 		}
 
-		if b.discovered && listed != nil {
+		if b.discovered && keptBrokers != nil {
 			b.log.Info("broker left the cluster")
 			c.forgetRequests(b)
 		}

@@ -56,10 +56,10 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is a grace period that starts whenever a broker returns a coordinator. During this period,
-	// [Cluster.Shun] ignores the broker. The broker evidently works, so if some of its lookups failed, those coordinators
-	// probably weren't available yet.
-	shunUnlessResolved = time.Second
+	// shunExemptionPeriod is how long [Cluster.Shun] has no effect on a broker after that broker returns a coordinator. The
+	// broker evidently works, so if some of its lookups failed, the coordinators of those keys probably weren't available
+	// yet.
+	shunExemptionPeriod = time.Second
 )
 
 // health decides whether the pool avoids a broker. Times are on the cluster's clock, and 0 means never. [Cluster.mu]
@@ -186,7 +186,7 @@ func (h *health) resolved(now int64) { h.resolvedAt.Store(now) }
 // shun makes the pool avoid the broker for a while (see shunFor and [Cluster.Shun]). It does nothing if the broker has
 // just returned a coordinator, because such a broker works.
 func (h *health) shun(now int64) {
-	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunUnlessResolved) {
+	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunExemptionPeriod) {
 		h.shunnedUntil = now + int64(shunFor)
 	}
 }

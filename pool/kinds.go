@@ -12,15 +12,15 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait says what the broker may have to wait for before it can respond, such as a disk or ZooKeeper. The values are
-// ordered by harm, and the highest ones tie up a broker thread.
-type wait uint8
+// A waitCause is what can delay the broker's response to a request, such as a disk or ZooKeeper. The values are ordered
+// by their harm to the broker, and the highest ones tie up one of its threads.
+type waitCause uint8
 
 const (
-	never        wait = iota // the broker responds from memory
-	inQueue                  // the request waits for the controller or a commit, without holding a thread
-	onThread                 // the request waits for a disk or a lock, and holds one of the broker's few threads
-	forZooKeeper             // the request holds a thread for as long as ZooKeeper is down
+	never        waitCause = iota // the broker responds from memory
+	inQueue                       // the request waits for the controller or a commit, without holding a thread
+	onThread                      // the request waits for a disk or a lock, and holds one of the broker's few threads
+	forZooKeeper                  // the request holds a thread for as long as ZooKeeper is down
 )
 
 // A requestKind says how the pool treats one kind of request, for example whether a slow response is normal. It is a row
@@ -30,7 +30,7 @@ type requestKind struct {
 	// only is an optional filter: the row applies to a request only if this function returns true. A row without a filter
 	// applies to all requests of the API.
 	only  func(*Lease, kafkawire.Request) bool
-	waits wait
+	waits waitCause
 	// slow marks a request that may take long even on a healthy broker. Its response may be large, and a late response
 	// doesn't count against the broker's health.
 	slow bool

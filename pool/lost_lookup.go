@@ -34,7 +34,7 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 
-	if ln.abandon == nil && !ln.pausesForLookup() {
+	if ln.abandon == nil && !ln.isPausedByLostLookup() {
 		return nil
 	}
 
@@ -54,15 +54,15 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	case ln.abandon != nil:
 		ln.abandon()
 		ln.stopClock()
-	case ln.pausesForLookup():
+	case ln.isPausedByLostLookup():
 		ln.clearLosses()
 	}
 }
 
-// pausesForLookup reports whether [Cluster.ForgetLookup] may end the lane's pause. A [lane] pauses (refuses requests)
-// after a request loses its connection, because that request may still be blocking a broker thread. ForgetLookup may end
-// the pause only if the lost request was a FindCoordinator request. The caller holds ln.mu.
-func (ln *lane) pausesForLookup() bool {
+// isPausedByLostLookup reports whether the lane's pause is due to a FindCoordinator request. A [lane] pauses (refuses
+// requests) after a request loses its connection, because that request may still be blocking a broker thread.
+// [Cluster.ForgetLookup] may end the pause early only if the result is true. The caller holds ln.mu.
+func (ln *lane) isPausedByLostLookup() bool {
 	// ln.pause grows each time a slow request loses its connection, so a value above firstPause means that several were
 	// lost. The pause must then run its course, because an earlier request could still be blocking a broker thread.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause

@@ -29,8 +29,9 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether w asks for a node id other than node. It is always false if node is NoNode.
-func (w *waiter) waitsForOther(node int32) bool {
+// needsOtherBroker reports whether w accepts only one broker, and node is a different one. NoNode stands for all
+// brokers, so the result is then false.
+func (w *waiter) needsOtherBroker(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
 
@@ -154,18 +155,18 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 		return g, true
 	default:
 	}
-	err, forShare := ctx.Err(), c.waitsForShare(&w.want)
+	err, isAtLimit := ctx.Err(), c.waitsForYieldingLimit(&w.want)
 
 	// Keep waiting if the caller has low priority, and such callers already hold as many connections as they may (see
 	// [Yielding]). AcquireTimeout doesn't apply to this wait.
-	if err == nil && forShare {
+	if err == nil && isAtLimit {
 		return grant{}, false
 	}
 	if err == nil { // [Cluster.wait] calls preemptFor only after lateAfter, and AcquireTimeout may be shorter
 		c.preemptFor(w)
 	}
 	c.waiters.Remove(w.place)
-	isOverloaded := forShare && c.dialing == 0 // if dials are still running, blame a slow link, not overload
+	isOverloaded := isAtLimit && c.dialing == 0 // if dials are still running, blame a slow link, not overload
 	if err == nil || isOverloaded && errors.Is(err, context.DeadlineExceeded) {
 		return grant{err: c.waitTimedOut(&w.want)}, true
 	}
@@ -273,7 +274,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 			best, next = rank, nil
 		}
 
-		isCandidate := rank == best && b.idle > 0 && !c.isShareUsedUp(want, b)
+		isCandidate := rank == best && b.idle > 0 && !c.isAtYieldingLimit(want, b)
 		if isCandidate && (next == nil || want.prefers(b, next, b.cost() < next.cost())) {
 			next = b
 		}
@@ -328,7 +329,7 @@ func (c *Cluster) handOut(node int32) {
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
 		w, next := e.Value.(*waiter), e.Next()
 		e = next
-		if w.waitsForOther(node) {
+		if w.needsOtherBroker(node) {
 			continue
 		}
 		if b := c.nextIdle(&w.want, now); b != nil {
@@ -369,7 +370,7 @@ func (c *Cluster) dialForWaiters(node int32) {
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
-		if w.waitsForOther(node) {
+		if w.needsOtherBroker(node) {
 			continue
 		}
 		want := &w.want
@@ -379,7 +380,7 @@ func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 		}
 
 		b := c.nextDial(want, now)
-		needsDial := b != nil && b.dialing == b.slowDials && !c.isShareUsedUp(want, b)
+		needsDial := b != nil && b.dialing == b.slowDials && !c.isAtYieldingLimit(want, b)
 		if needsDial && !c.defersDial(w, b) {
 			c.dial(b)
 		}
@@ -423,7 +424,7 @@ func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
 		w, next := e.Value.(*waiter), e.Next()
-		if !w.waitsForOther(node) && !c.canBeServed(&w.want, now) {
+		if !w.needsOtherBroker(node) && !c.canBeServed(&w.want, now) {
 			c.waiters.Remove(e)
 			w.granted <- grant{err: c.noBrokerError(&w.want)}
 		}

@@ -87,14 +87,13 @@ type discovery struct {
 	// rebootstrapReason says why the pool must start over from the bootstrap addresses. If it is set, the background
 	// goroutine calls [Cluster.rebootstrap].
 	rebootstrapReason string
-	// The field asked lists the addresses that were used for recent Metadata refreshes. The next refresh prefers another
-	// address, so that the brokers take turns.
-	asked []string
-	// omitted and omittedBy are set when a Metadata response leaves out brokers that seem to work. The response may be
-	// stale, so the pool keeps those brokers for now (see [Cluster.keepOmitted]). omitted has their addresses, and omittedBy
-	// is the address that sent the response.
-	omittedBy string
-	omitted   []string
+	// askedAddrs has the addresses that were used for recent Metadata refreshes. The next refresh prefers another address,
+	// so that the brokers take turns.
+	askedAddrs []string
+	// These two fields are set when a Metadata response leaves out brokers that seem to work. The response may be stale, so
+	// the pool keeps those brokers for now (see [Cluster.keepOmitted]).
+	omittingSender string   // the address that sent the response
+	omittedAddrs   []string // the addresses of the brokers that it left out
 }
 
 // refreshPause is the shortened interval between Metadata refreshes when the pool needs an early refresh (see

@@ -35,7 +35,7 @@ type logins struct {
 	refusedUntil      int64         // when the pause after a refused login ends; 0 if there is no pause
 	pause             time.Duration // the length of the last pause; 0 after a successful login
 	refusedCredential string        // the refused password or token; empty if there was none
-	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
+	refusedByIssuer   bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
 // beginPause starts a pause after a refused login. During the pause, [Cluster.visit] logs in at this address only if the
@@ -44,7 +44,7 @@ func (l *logins) beginPause(now int64) {
 	switch {
 	// Use the longest pause right away if a token endpoint, a KDC or AWS refused the credentials, or if no login at this
 	// address has ever worked.
-	case l.byIssuer, !l.haveWorked:
+	case l.refusedByIssuer, !l.haveWorked:
 		l.pause = longLoginPause
 	case now < l.refusedUntil: // keep the current length, because regular dials retry within seconds and must not raise it
 	case l.pause == 0:
@@ -80,7 +80,7 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	}
 
 	l.refusedCredential = dialer.LastCredential()
-	l.byIssuer = kafkaconn.LacksCredentials(err)
+	l.refusedByIssuer = kafkaconn.LacksCredentials(err)
 	l.beginPause(c.clock.now())
 	return true
 }
@@ -93,9 +93,9 @@ func (c *Cluster) loginSucceeded(b *broker) {
 
 	for _, other := range c.brokers {
 		// If b refused our login earlier and accepts it now, the credentials work again, so end the pause at every address.
-		// Also end any pause that a token endpoint, a KDC or AWS caused (byIssuer). All addresses use the same issuer, and it
-		// has just worked for b.
-		if hadRefused || other.logins.byIssuer {
+		// Also end any pause caused by the issuer of the credentials (a token endpoint, a KDC or AWS). All addresses use the
+		// same issuer, and it has just worked for b.
+		if hadRefused || other.logins.refusedByIssuer {
 			other.logins.refusedUntil = 0
 		}
 	}
@@ -120,7 +120,7 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	if issuerRefuses { // stop asking the issuer, because it can lock an account too
 		c.mu.Lock()
 		b.logins.refusedCredential = ""
-		b.logins.byIssuer = true
+		b.logins.refusedByIssuer = true
 		b.logins.beginPause(c.clock.now())
 		c.mu.Unlock()
 	}

@@ -39,14 +39,14 @@ func Yielding(ctx context.Context, admit Admit) context.Context {
 
 func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil }
 
-// isShareUsedUp reports whether want has low priority (see [Yielding]) and may not take another connection to b. That is
-// the case when low-priority requests together have reached their connection limit at b. The caller holds c.mu.
-func (c *Cluster) isShareUsedUp(want *Want, b *broker) bool {
-	return want.yields && len(b.yielding) >= c.share()
+// isAtYieldingLimit reports whether want has low priority (see [Yielding]) and may not take another connection to b.
+// That is the case when low-priority requests together have reached their connection limit at b. The caller holds c.mu.
+func (c *Cluster) isAtYieldingLimit(want *Want, b *broker) bool {
+	return want.yields && len(b.yielding) >= c.yieldingLimit()
 }
 
-// share returns how many connections to one broker all low-priority callers (see [Yielding]) together may hold.
-func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
+// yieldingLimit returns how many connections to one broker all low-priority callers (see [Yielding]) together may hold.
+func (c *Cluster) yieldingLimit() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
 
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
@@ -65,18 +65,18 @@ func (c *Cluster) Prepare() {
 // caller holds c.mu.
 func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	works := b.open() > 0 && !b.health.unhealthy(now)
-	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
+	return now < c.prepareUntil && works && b.open()+b.dialing < c.yieldingLimit() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether a low-priority caller (see [Yielding]) is blocked by its share: the number
-// of connections per broker that low-priority callers may hold. It is enough that the share is used up at
-// one suitable broker. The caller holds c.mu.
-func (c *Cluster) waitsForShare(want *Want) bool {
-	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
+// waitsForYieldingLimit reports whether want has low priority (see [Yielding]), and at least one broker that it accepts
+// has no room for another low-priority caller (see [Cluster.yieldingLimit]). The caller holds c.mu.
+func (c *Cluster) waitsForYieldingLimit(want *Want) bool {
+	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isAtYieldingLimit(want, b) })
 }
 
-// releaseShare stops counting cn toward the connection limit of low-priority callers. The caller holds [Cluster.mu].
-func (b *broker) releaseShare(cn *conn) {
+// removeYieldingConn stops counting cn toward the connection limit of low-priority callers. The caller holds
+// [Cluster.mu].
+func (b *broker) removeYieldingConn(cn *conn) {
 	if n := slices.Index(b.yielding, cn); n >= 0 {
 		b.yielding = slices.Delete(b.yielding, n, n+1)
 	}
