@@ -39,11 +39,11 @@ type Finder struct {
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64
 
-	// stop is the context in which all batches run. A batch serves many calls, so it can't use one caller's context.
-	// [Finder.Close] cancels stop, and then waits until the WaitGroup below is done.
-	stop   context.Context
-	cancel context.CancelFunc
-	work   sync.WaitGroup
+	// batchCtx is the context in which all batches run. A batch serves many calls, so it can't use one caller's context.
+	// [Finder.Close] cancels batchCtx, and then waits until the WaitGroup below is done.
+	batchCtx context.Context
+	cancel   context.CancelFunc
+	work     sync.WaitGroup
 
 	// mu guards the fields below, and the state that is shared between calls and batches. It is not held during requests.
 	mu         sync.Mutex
@@ -56,7 +56,7 @@ type Finder struct {
 func NewFinder(cluster *pool.Cluster, cfg FinderConfig) *Finder {
 	f := &Finder{cluster: cluster, cfg: cfg.withDefaults()}
 	f.verbose = f.cfg.Logger.Enabled(context.Background(), slog.LevelDebug)
-	f.stop, f.cancel = context.WithCancel(context.Background())
+	f.batchCtx, f.cancel = context.WithCancel(context.Background())
 	f.pending = map[kafkawire.KeyType]*pending{
 		kafkawire.KeyTypeGroup:       newPending(f, kafkawire.KeyTypeGroup),
 		kafkawire.KeyTypeTransaction: newPending(f, kafkawire.KeyTypeTransaction),
@@ -100,7 +100,7 @@ func (f *Finder) Find(ctx context.Context, t kafkawire.KeyType, keys []string) (
 }
 
 // findEach queues all keys of the call c to be sent to a broker, and waits for their results.
-func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, error) {
+func (f *Finder) findEach(ctx context.Context, p *pending, c *findCall) ([]Result, error) {
 	c.traced = f.traced(ctx)
 	if !f.begin(p, c) {
 		return nil, ErrFinderClosed
@@ -116,7 +116,7 @@ func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, e
 }
 
 // begin queues the keys of a call in p. It returns false if the Finder is closed.
-func (f *Finder) begin(p *pending, c *call) bool {
+func (f *Finder) begin(p *pending, c *findCall) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -128,7 +128,7 @@ func (f *Finder) begin(p *pending, c *call) bool {
 
 // leave ends a call that can't wait any longer, and returns the results that it has so far. The call's unsent keys are
 // dropped, unless another call is waiting for them too.
-func (f *Finder) leave(p *pending, c *call) []Result {
+func (f *Finder) leave(p *pending, c *findCall) []Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if c.missing == 0 { // the last result arrived while the call was waiting for the lock
@@ -181,6 +181,6 @@ func (f *Finder) sleep(d time.Duration, wake <-chan struct{}) {
 	select {
 	case <-timer.C:
 	case <-wake:
-	case <-f.stop.Done():
+	case <-f.batchCtx.Done():
 	}
 }

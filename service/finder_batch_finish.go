@@ -15,7 +15,7 @@ func (b *batch) finish(err error) {
 	b.endTrace(b.results)
 	if b.lease != nil {
 		dropLostSession(b.lease, b.results)
-		b.reportFound()
+		b.reportBrokerHealth()
 		b.lease.Release()
 	}
 	b.settle(b.p.f.cluster.Known())
@@ -37,10 +37,10 @@ func (b *batch) failUnanswered(err error) {
 	}
 }
 
-// reportFound tells the pool that the batch's broker works, if that broker has returned at least one coordinator. If a
-// key succeeded here after failing on other brokers, those brokers were probably at fault, so reportFound asks the pool
-// to avoid them for a while.
-func (b *batch) reportFound() {
+// reportBrokerHealth tells the pool that the batch's broker works, if that broker has returned at least one coordinator.
+// If a key succeeded here after failing on other brokers, it also asks the pool to avoid those brokers for a while,
+// because they were probably at fault.
+func (b *batch) reportBrokerHealth() {
 	reported := false
 	for i := range b.results {
 		if b.results[i].Err != nil {

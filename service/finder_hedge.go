@@ -113,7 +113,7 @@ func (b *batch) sendElsewhere() {
 		if l.wanted() {
 			// New calls can join any queued lookup, so queue a copy, which has not been sent yet. The original is already in
 			// flight, and its response could be stale for a call that begins now.
-			p.addAgain(l.again(b.lease.Addr(), brokers))
+			p.addAgain(l.copyForResend(b.lease.Addr(), brokers))
 			retried++
 		}
 	}

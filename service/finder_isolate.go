@@ -138,7 +138,7 @@ func (p *pending) clearSuspect(key string) {
 		return
 	}
 	p.suspects.remove(suspect)
-	cleared := suspect.again("", 0) // a copy, because p.suspects may still have an obsolete entry for the original
+	cleared := suspect.copyForResend("", 0) // a copy, because p.suspects may still have an obsolete entry for the original
 	cleared.suspicion = suspicion{}
 	p.addAgain(cleared)
 	p.dispatch()
@@ -160,7 +160,7 @@ func (b *batch) updateSuspicions() {
 	var loss *LookupError
 	if b.answered < len(b.results) && breaksRequests(b.results[b.answered].Err) {
 		loss = b.results[b.answered].Err
-		b.blame(b.countLostRequest(b.lookups[b.answered:], now))
+		b.addBadKeyHint(b.countLostRequest(b.lookups[b.answered:], now))
 	}
 	b.p.isolation.adapt(b, loss, now)
 }
@@ -179,9 +179,9 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame tells the user when a key, rather than a broker, seems to make requests fail. It does so by adding a hint to that
-// key's error message. Its argument holds the lookups of the request that just got no valid response.
-func (b *batch) blame(lost []*lookup) {
+// addBadKeyHint adds a hint to a key's error message if the key, rather than a broker, seems to make requests fail. Call
+// it after a request got no valid response, and pass the lookups of that request.
+func (b *batch) addBadKeyHint(lost []*lookup) {
 	l := lost[0]
 
 	// Blame the key only if it was alone in the request, and has failed before. Brokers must also have answered other keys

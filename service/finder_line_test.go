@@ -122,7 +122,7 @@ func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
 // the time for that must be linear in the number of keys.
 func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
 	f, p := finderWithoutBatches(t)
-	calls := make([]*call, 200)
+	calls := make([]*findCall, 200)
 	for i := range calls {
 		calls[i] = newCall(t.Context(), slices.Repeat([]string{"hot"}, 5_000))
 		require.True(t, f.begin(p, calls[i]))

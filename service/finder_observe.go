@@ -63,9 +63,9 @@ func (f *Finder) traced(ctx context.Context) context.Context {
 // if none of its calls is traced, or if it has no connection. The caller holds Finder.mu.
 func (f *Finder) traceBatch(b *batch) (trace context.Context, end func([]Result)) {
 	if calls := f.tracedCalls(b.lookups); len(calls) > 0 && b.lease != nil {
-		return f.cfg.Tracer.Batch(f.stop, calls, b.p.keyType, len(b.lookups))
+		return f.cfg.Tracer.Batch(f.batchCtx, calls, b.p.keyType, len(b.lookups))
 	}
-	return f.stop, func([]Result) {}
+	return f.batchCtx, func([]Result) {}
 }
 
 func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
@@ -73,7 +73,7 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 		return nil
 	}
 	var traced []context.Context
-	seen := map[*call]struct{}{}
+	seen := map[*findCall]struct{}{}
 	for _, l := range lookups {
 		for _, s := range l.slots {
 			if s.call.traced == nil {
@@ -95,7 +95,7 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 // addresses in avoid only if no other healthy broker is connected.
 func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
-	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)
+	lease, err := f.cluster.AcquireBut(f.batchCtx, version, avoid...)
 	if f.cfg.Observer != nil {
 		f.cfg.Observer.Acquired(time.Since(start), err == nil)
 	}

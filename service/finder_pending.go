@@ -55,7 +55,7 @@ func newPending(f *Finder, t kafkawire.KeyType) *pending {
 
 // add queues a lookup for each key of a call, or lets the call share a lookup that is already queued. A call never joins a
 // lookup that is in flight, because the response could be older than the call. The caller holds Finder.mu.
-func (p *pending) add(c *call) {
+func (p *pending) add(c *findCall) {
 	spare := make([]lookup, len(c.results)) // one allocation for all keys, although some may not need theirs
 	long := len(c.results) > longCall
 	for i := range c.results {
@@ -159,9 +159,9 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather runs before a new batch gets a connection, and may make the batch wait briefly. It returns the addresses of the
-// brokers that the batch should avoid.
-func (p *pending) gather(from *line) (avoid []string) {
+// prepareBatch runs before a new batch gets a connection. It may wait briefly, either to let more keys join the batch, or
+// to back off before retrying suspects. It returns the addresses of the brokers that the batch should avoid.
+func (p *pending) prepareBatch(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
 	switch {

@@ -61,7 +61,7 @@ func (r *rig) warmConnections(connections int) {
 
 func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
-		check := func() {
+		requireLingerThreshold := func() {
 			t.Helper()
 			r.warmConnections(6)
 			r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -80,15 +80,15 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 			})
 		}
 
-		check()
-		check()
+		requireLingerThreshold()
+		requireLingerThreshold()
 
-		// Make the brokers so slow that the Finder sends a call's keys twice. Those keys must not count as pending after the
-		// call has ended, so check must still pass.
+		// Make the brokers so slow that the Finder sends a call's keys twice. Those keys must not count as pending after
+		// the call has ended, so requireLingerThreshold must still pass.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
-		check()
+		requireLingerThreshold()
 	})
 }
 

@@ -27,12 +27,12 @@ type lookupExchange struct {
 // add adds one request. Its keys must differ from each other.
 func (x *lookupExchange) add(keys []string) {
 	x.requests = append(x.requests, &kafkawire.FindCoordinatorRequest{KeyType: x.keyType, Keys: keys})
-	x.responses = append(x.responses, &response{x: x, keys: keys})
+	x.responses = append(x.responses, &lookupResponse{x: x, keys: keys})
 }
 
-// A response receives the broker's answer to one FindCoordinator request. Its Decode method matches the coordinators to
-// the requested keys, and passes the results to the lookupExchange.
-type response struct {
+// A lookupResponse receives the broker's answer to one FindCoordinator request. Its Decode method matches the
+// coordinators to the requested keys, and passes the results to the lookupExchange.
+type lookupResponse struct {
 	kafkawire.FindCoordinatorResponse
 
 	x    *lookupExchange
@@ -40,7 +40,7 @@ type response struct {
 }
 
 // Decode implements [kafkawire.Response].
-func (r *response) Decode(src []byte, v kafkawire.Version) error {
+func (r *lookupResponse) Decode(src []byte, v kafkawire.Version) error {
 	if err := r.DecodeFor(src, v, len(r.keys)); err != nil {
 		return err
 	}

@@ -101,7 +101,7 @@ func maxRechecks(e *LookupError, brokers int) int {
 // afterError returns a copy of the lookup for a retry. Its arguments are the error of the failed attempt, the address of
 // the broker that got that attempt, and the number of known brokers.
 func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
-	next := l.again(addr, brokers)
+	next := l.copyForResend(addr, brokers)
 	next.retries++
 	switch {
 	case brokerFailed(e):
@@ -115,9 +115,10 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup, so that the key can be sent in another batch for the calls that are still waiting.
-// The copy avoids the broker at addr, as well as the brokers tried earlier. Pass "" for addr if no broker was just tried.
-func (l *lookup) again(addr string, brokerCount int) *lookup {
+// copyForResend returns a copy of the lookup, so that the key can be sent in another batch for the calls that are still
+// waiting. The copy avoids the broker at addr, as well as the brokers tried earlier. Pass "" for addr if no broker was
+// just tried.
+func (l *lookup) copyForResend(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil
 	next.departures = 0

@@ -18,12 +18,12 @@ type sample struct {
 
 // maxChance limits the risk of wrongly trusting a [sample]. Brokers that hash keys differently from coordsvc could still
 // name the expected coordinator for every sampled key, by coincidence. The probability of that coincidence must not exceed
-// maxChance (see [sample.proves]).
+// maxChance (see [sample.isConclusive]).
 const maxChance = 1e-9
 
 // newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. The sample must be large
-// enough to show that coordsvc and the brokers hash keys alike (see [sample.proves]). If that takes more than half of the
-// keys, or is not possible at all, newSample returns nil.
+// enough to show that coordsvc and the brokers hash keys alike (see [sample.isConclusive]). If that takes more than half
+// of the keys, or is not possible at all, newSample returns nil.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -31,8 +31,8 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 	}
 	for perPartition := 2; 2*len(s.chosen) <= len(keys); perPartition *= 2 {
 		before := len(s.chosen)
-		s.choose(t, keys, perPartition)
-		if s.proves(s.chosen) && 2*len(s.chosen) <= len(keys) {
+		s.chooseKeys(t, keys, perPartition)
+		if s.isConclusive(s.chosen) && 2*len(s.chosen) <= len(keys) {
 			return s
 		}
 		if len(s.chosen) == before {
@@ -42,12 +42,12 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 	return nil
 }
 
-// choose puts up to perPartition distinct keys of each partition into the sample.
+// chooseKeys puts up to perPartition distinct keys of each partition into the sample.
 //
 // The internal topic may have gained partitions since s.topic was read. Keys that used to share a partition can then have
-// different coordinators, and the sample should reveal the change. So choose prefers keys that would be separated from
-// each other if the partition count doubled.
-func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
+// different coordinators, and the sample should reveal the change. So chooseKeys prefers keys that would be separated
+// from each other if the partition count doubled.
+func (s *sample) chooseKeys(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
 	for _, apart := range []bool{true, false} {
@@ -68,13 +68,14 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	}
 }
 
-// proves reports whether there is enough evidence that the brokers and coordsvc assign keys to partitions in the same way.
-// The evidence is the confirmed keys: those whose coordinator leads the partition that coordsvc computed. confirmedKeys
-// lists them as indexes into the call's keys.
+// isConclusive reports whether there is enough evidence that the brokers and coordsvc assign keys to partitions in the
+// same way. The evidence is the confirmed keys: those whose coordinator leads the partition that coordsvc computed.
+// confirmedKeys lists them as indexes into the call's keys.
 //
-// A key can get the expected coordinator by coincidence. With 3 brokers that lead equally many partitions, the probability
-// is 1/3 for one key, 1/9 for two keys, and so on. proves requires enough keys to bring it down to maxChance.
-func (s *sample) proves(confirmedKeys []int) bool {
+// A key can get the expected coordinator by coincidence. With 3 brokers that lead equally many partitions, the
+// probability is 1/3 for one key, 1/9 for two keys, and so on. isConclusive requires enough keys to bring that
+// probability down to maxChance.
+func (s *sample) isConclusive(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {
 		led[s.topic[i].Leader]++

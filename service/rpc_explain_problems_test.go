@@ -219,16 +219,17 @@ func TestExplainSkipsOffsetFetchWhenGivenMoreThan500Groups(t *testing.T) {
 	require.EqualValues(t, 500, reads.Load())
 }
 
-// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. alter
-// edits the transaction in each successful DescribeTransactions response, and count numbers these responses from 1.
-func withTransaction(alter func(tx *kafkawire.DescribedTransaction, count int64)) democluster.Layout {
+// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. The
+// cluster calls editTransaction for each successful DescribeTransactions response. responseNumber is 1 for the first of
+// these responses.
+func withTransaction(editTransaction func(tx *kafkawire.DescribedTransaction, responseNumber int64)) democluster.Layout {
 	var count atomic.Int64
 	return democluster.Layout{
 		Brokers: 3, TransactionalIDs: []string{"tx"}, OpenSince: map[string]time.Time{"tx": time.Now().Add(-time.Minute)},
 		Alter: func(_ int32, resp kafkawire.Response) {
 			if m, ok := resp.(*kafkawire.DescribeTransactionsResponse); ok && m.Transactions[0].ErrorCode == kafkawire.ErrNone {
 				m.Transactions[0].TimeoutMillis, m.Transactions[0].Topics = 900_000, kafkawire.ListOf([]string{"sales", "__consumer_offsets"})
-				alter(&m.Transactions[0], count.Add(1))
+				editTransaction(&m.Transactions[0], count.Add(1))
 			}
 		},
 	}
