@@ -6,22 +6,22 @@ import (
 	"sync"
 )
 
-// A call tracks the memory that one RPC or one periodic health check is using. It covers the call's own
-// Kafka responses, and the results that the call gets from a [Shared]. [Memory.BeginCall] creates a call. A
-// nil *call is valid, and records nothing.
-type call struct {
+// A callMemory tracks the memory that one call (an RPC or a periodic health check) is using. It covers the call's own
+// Kafka responses, and the results that the call gets from a [Shared]. [Memory.BeginCall] creates a callMemory. A nil
+// *callMemory is valid, and records nothing.
+type callMemory struct {
 	Account
 	cancel context.CancelFunc
 
 	mu      sync.Mutex
-	held    map[any]use // the shared results that the call is using; nil after the call has ended
+	held    map[any]resultRef // the shared results that the call is using; nil after the call has ended
 	refusal *MemoryError
 }
 
-// A use is one call's reference to the result of a shared read. Its leave function drops the reference.
-type use struct {
+// A resultRef is one call's reference to the result of a shared read. Its release function drops the reference.
+type resultRef struct {
 	*Account
-	leave func()
+	release func()
 }
 
 type (
@@ -33,28 +33,28 @@ type (
 // that must run when the call is over, to release the memory. If the call ran out of memory, that function returns a
 // MemoryError, and the caller must discard the call's result.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
-	c := &call{Account: Account{memory: m}, held: map[any]use{}}
+	c := &callMemory{Account: Account{memory: m}, held: map[any]resultRef{}}
 
-	// The call's Kafka requests give way to coordinator lookups, which are more urgent. c.cancel lets [call.refuse] abort
-	// the call if a response that the call needs would exceed the memory limit.
+	// The call's Kafka requests give way to coordinator lookups, which are more urgent. c.cancel lets [callMemory.refuse]
+	// abort the call if a response that the call needs would exceed the memory limit.
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
 
-func (c *call) end() *MemoryError {
+func (c *callMemory) end() *MemoryError {
 	c.cancel()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.Release()
 	for _, u := range c.held {
-		u.leave()
+		u.release()
 	}
 	c.held = nil
 	return c.refusal
 }
 
-func callOf(ctx context.Context) *call {
-	c, _ := ctx.Value(callKey{}).(*call)
+func callOf(ctx context.Context) *callMemory {
+	c, _ := ctx.Value(callKey{}).(*callMemory)
 	return c
 }
 
@@ -66,8 +66,8 @@ func Optional(ctx context.Context) context.Context {
 
 // hold records that an API call is using the result of a shared read, so that the result stays in memory until the call
 // ends. The key says what was read. If c is nil or has ended, hold returns false, and the caller must release the result
-// with u.leave.
-func (c *call) hold(key any, u use) bool {
+// with u.release.
+func (c *callMemory) hold(key any, u resultRef) bool {
 	if c == nil {
 		return false
 	}
@@ -79,7 +79,7 @@ func (c *call) hold(key any, u use) bool {
 
 	// If the call has read the same data before, release the older result.
 	if previous, ok := c.held[key]; ok {
-		previous.leave()
+		previous.release()
 	}
 	c.held[key] = u
 	return true
@@ -101,7 +101,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 
 // refuse fails the whole API call after one of its requests for memory was denied. It cancels the call's context, and
 // records a MemoryError for the call to report.
-func (c *call) refuse(ctx context.Context, more *MemoryError) {
+func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
 

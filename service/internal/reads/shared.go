@@ -94,10 +94,10 @@ type listKey struct{}
 // unmarked calls, such as ok-to-stop (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the given
-// [Reader]. It never uses a request that started before the time in began, which is usually the start of the calling RPC.
-// Callers must not modify the value, because other calls may have it too.
-func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
+// Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
+// given [Reader]. It never uses a request that started earlier than notBefore, which is usually the start of the calling
+// RPC. Callers must not modify the value, because other calls may have it too.
+func (s *Shared[ID, T]) Get(ctx context.Context, id ID, notBefore time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
 		id ID
@@ -107,11 +107,11 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	// List calls may keep their large results for a long time, which can delay new reads. Send other calls to s.bypass, so
 	// that they avoid this delay.
 	if !isList && s.heldByLists(id) {
-		return s.bypass.Get(ctx, id, began, read)
+		return s.bypass.Get(ctx, id, notBefore, read)
 	}
 
-	r := s.join(id, began, isList, read)
-	if leave := func() { s.leave(id, r) }; !callOf(ctx).hold(resultID{s, id}, use{&r.account, leave}) {
+	r := s.join(id, notBefore, isList, read)
+	if leave := func() { s.leave(id, r) }; !callOf(ctx).hold(resultID{s, id}, resultRef{&r.account, leave}) {
 		defer leave()
 	}
 	if ctx.Value(noLingerKey{}) != nil {
