@@ -58,15 +58,15 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}
 }
 
-// failure builds a Reason for failing partitions of internal topics, or returns nil if there are none. predicate is the
-// end of the message, such as "would have no coordinator".
-func (s *Stop) failure(failing Partitions, predicate string) *Reason {
+// internalTopicFailure builds a Reason that describes failing partitions of internal topics, or returns nil if there are
+// none. predicate is the end of the message, such as "would have no coordinator".
+func (s *Stop) internalTopicFailure(failing Partitions, predicate string) *Reason {
 	if failing == nil {
 		return nil
 	}
 	var t tally
 	for _, p := range failing {
-		s.count(&t, p.Topic.Name, &p.placement, WritesFail)
+		s.tallyRisk(&t, p.Topic.Name, &p.placement, WritesFail)
 	}
 	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
@@ -85,11 +85,11 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // more replicas may need more brokers, so offer a second remedy
-		c := t.choice()
+		c := t.choiceForObstacle()
 		c.remedy = "Add replicas or lower min.insync.replicas for " + t.withObstacle.String()
 		return c.reason(message)
 	case t.obstacle > noListener:
-		return t.choice().reason(message)
+		return t.choiceForObstacle().reason(message)
 	case hiddenLeaders != nil:
 		return &Reason{Message: message, Brokers: hiddenLeaders,
 			cause:  english.Brokers(hiddenLeaders) + english.Form(len(hiddenLeaders), " is", " are") + " missing a listener",
@@ -101,9 +101,9 @@ func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reaso
 	}
 }
 
-// choice returns the advice for partitions whose problem won't go away by waiting. The advice depends on the cause of that
-// problem (t.obstacle), such as a replication factor that is too low.
-func (t *tally) choice() choice {
+// choiceForObstacle returns the advice for partitions whose problem won't go away by waiting. The advice depends on the
+// cause of that problem (t.obstacle), such as a replication factor that is too low.
+func (t *tally) choiceForObstacle() choice {
 	if t.obstacle == tooManyStop {
 		return stopFewerBrokers
 	}
@@ -179,7 +179,7 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 }
 
 // blameCutOff sets r.cause to say that the given brokers are cut off from the controllers. It also sets r.action to the
-// advice for these brokers, unless s.outage already includes that advice. It does nothing if nodes is nil.
+// advice for these brokers, unless s.outageAdvice already includes that advice. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

@@ -188,11 +188,12 @@ var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, witho
 }
 
 // coordinatorClauses describes how the failing partitions of an internal topic affect clients, for example that groups
-// can't commit. The adverb goes before the verb of each clause, and is either " already " or a single space.
-func (f *failures) coordinatorClauses(topic *inspect.Topic, adverb string) (list []string) {
+// can't commit. beforeVerb is the text between the subject and the verb of each clause: either " already " or a single
+// space.
+func (f *failures) coordinatorClauses(topic *inspect.Topic, beforeVerb string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {
-		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, adverb)
+		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, beforeVerb)
 	}
 
 	if count := f.leaderless.partitions + f.onlyReplica.partitions; count > 0 {

@@ -25,7 +25,7 @@ type unreadConfigs struct {
 }
 
 func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
-	if topic.MinInSync > 0 || topic.NotSeen == nil || !s.needsConfigs(*topic.NotSeen) {
+	if topic.MinInSync > 0 || topic.NotSeen == nil || !s.isInDoubtWithoutConfigs(*topic.NotSeen) {
 		return
 	}
 	i := slices.IndexFunc(s.noConfigs, func(u unreadConfigs) bool { return u.cause == *topic.NotSeen })
@@ -35,10 +35,10 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict is in doubt after a read of topic configs has failed with the given cause. A
-// check for stopping brokers always needs the configs. The is-whole command, which only checks the cluster's health, needs
-// them in fewer cases (see [inspect.Facts.HealthNeedsConfigs]).
-func (s *Stop) needsConfigs(cause inspect.Cause) bool {
+// isInDoubtWithoutConfigs reports whether the verdict is in doubt after a read of topic configs has failed with the given
+// cause. A check for stopping brokers always needs the configs. The is-whole command, which only checks the cluster's
+// health, needs them in fewer cases (see [inspect.Facts.HealthNeedsConfigs]).
+func (s *Stop) isInDoubtWithoutConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
 	}
@@ -49,7 +49,7 @@ func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 // unreadDoubts returns a [doubt] for each needed fact that a broker did not return. If several brokers failed to return
 // the same fact for the same cause, one doubt names all of them.
 func (s *Stop) unreadDoubts() (doubts []doubt) {
-	for _, gap := range filter(s.facts.Unread, s.needsFact) {
+	for _, gap := range filter(s.facts.Unread, s.makesVerdictUnknown) {
 		n := slices.IndexFunc(doubts, func(d doubt) bool { return d.Fact == gap.Fact && d.Cause == gap.Cause })
 		if n < 0 {
 			doubts = append(doubts, doubt{gap, true})
@@ -66,9 +66,9 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the gap makes the verdict Unknown. The gap is an entry of [inspect.Facts.Unread], and
-// describes a request that failed on one broker.
-func (s *Stop) needsFact(gap inspect.Gap) bool {
+// makesVerdictUnknown reports whether the gap makes the verdict Unknown. The gap is an entry of [inspect.Facts.Unread],
+// and describes a request that failed on one broker.
+func (s *Stop) makesVerdictUnknown(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
 
@@ -81,7 +81,7 @@ func (s *Stop) needsFact(gap inspect.Gap) bool {
 	case gap.Kind == inspect.GapPartitionCount:
 		return s.resizes() != nil
 	default:
-		return s.needsConfigs(gap.Cause)
+		return s.isInDoubtWithoutConfigs(gap.Cause)
 	}
 }
 
@@ -113,7 +113,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		}
 	}
 
-	if s.facts.DefaultsNotSeen.Failed && s.needsConfigs(s.facts.DefaultsNotSeen) {
+	if s.facts.DefaultsNotSeen.Failed && s.isInDoubtWithoutConfigs(s.facts.DefaultsNotSeen) {
 		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
 	}
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
@@ -253,7 +253,7 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	isNew := func(gap inspect.Gap) bool {
 		return !slices.ContainsFunc(gaps, func(known inspect.Gap) bool { return known.Kind == gap.Kind && known.Topic == gap.Topic })
 	}
-	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt), filter(s.facts.Survey.Gaps, isNew))
+	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), hasFixableCause), filter(s.facts.Survey.Gaps, isNew))
 
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether the lagging replicas belong to a reassignment", Cause: why})

@@ -68,7 +68,7 @@ func (s *Stop) effectOn(p *placement) Effect {
 		return Offline
 	case touched && left < p.needed():
 		return WritesFail
-	case s.awaitsLeader(p), fails && !s.isGivenUp(p) && !s.repairs(p):
+	case s.awaitsLeader(p), fails && !s.reliesOnIgnoredBroker(p) && !s.repairs(p):
 		return AlreadyFailing
 	case lagMatters && s.awaited(p) != nil:
 		return Lagging
@@ -134,8 +134,8 @@ func (s *Stop) isGone(p *placement, node int32) bool {
 	return slices.Contains(s.IgnoreBrokers, node) && !serves
 }
 
-// isGivenUp reports whether a failing partition can recover only if a broker in --ignore-broker comes back.
-func (s *Stop) isGivenUp(p *placement) bool {
+// reliesOnIgnoredBroker reports whether a failing partition can recover only if a broker in --ignore-broker comes back.
+func (s *Stop) reliesOnIgnoredBroker(p *placement) bool {
 	stays := func(node int32) bool { return !s.isGone(p, node) }
 	if p.leaderless() && !slices.ContainsFunc(p.ToStart(), stays) {
 		return true

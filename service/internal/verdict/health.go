@@ -79,7 +79,7 @@ func notServed(s *Stop) *Reason {
 // matters if it has an in-sync replica of an affected partition. The result leaves out the stopping brokers.
 func (s *Stop) cutOff() []int32 {
 	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
-	return s.remaining(s.in(partitions.BrokerCutOff).Where(matters.Has))
+	return s.remaining(s.brokersInState(partitions.BrokerCutOff).Where(matters.Has))
 }
 
 func brokerCutOff(s *Stop) *Reason {

@@ -46,8 +46,8 @@ type Judge struct {
 
 // NewJudge returns a Judge. The caller must first run [inspect.Inspector.Complete] on facts, with all brokers that the
 // Judge will be asked about. Matching the --ignore-topic patterns against all topics can be slow. So NewJudge regularly
-// calls the callback interrupted, and gives up if the callback returns an error.
-func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
+// calls checkInterrupt, and gives up if checkInterrupt returns an error.
+func NewJudge(facts *inspect.Facts, options Options, checkInterrupt func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
 	j.lostLeaders = sync.OnceValue(facts.LostLeaders)
@@ -104,7 +104,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	// verdict overlook an outage of consumer groups or of tiered storage.
 	j.ignoreMatches(distinct(own), filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
 	for topics := range slices.Chunk(visible, maxMatcherNames) {
-		if err := interrupted(); err != nil {
+		if err := checkInterrupt(); err != nil {
 			return nil, err
 		}
 		j.ignoreMatches(topics, j.IgnoreTopics)

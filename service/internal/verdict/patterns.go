@@ -33,15 +33,16 @@ const maxMatcherNames = 64
 // one by one would be too slow. A call may have 256 patterns, and a pattern such as *aaab* takes len(pattern) * len(name)
 // steps for each name.
 type matcher struct {
-	// having indexes the topic names by character and position. For example, having['x'][2] is the set of names whose third
-	// character is x. The wildcard ? fits any character, so having['?'][2] is the set of names that have a third character.
-	having [utf8.RuneSelf][]nameSet
+	// namesByChar indexes the topic names by character and position. For example, namesByChar['x'][2] is the set of names
+	// whose third character is x. The wildcard ? fits any character, so namesByChar['?'][2] is the set of names that have
+	// a third character.
+	namesByChar [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for [matcher.match], which reads a pattern from left to right. It holds the names that can
-	// still match, indexed by how many of their characters the stars have consumed. For example, after "a*c" the name "axyc"
-	// is in matching[2], because the star consumed "xy".
-	matching []nameSet
+	// candidateSets is scratch space for [matcher.match], which reads a pattern from left to right. It holds the names
+	// that can still match, indexed by how many of their characters the stars have consumed. For example, after "a*c" the
+	// name "axyc" is in candidateSets[2], because the star consumed "xy".
+	candidateSets []nameSet
 }
 
 func newMatcher(names []string) *matcher {
@@ -49,13 +50,13 @@ func newMatcher(names []string) *matcher {
 	for _, name := range names {
 		longest = max(longest, len(name))
 	}
-	b := &matcher{ofLength: make([]nameSet, longest+1), matching: make([]nameSet, longest+1)}
+	b := &matcher{ofLength: make([]nameSet, longest+1), candidateSets: make([]nameSet, longest+1)}
 
 	add := func(char rune, position int, name nameSet) {
-		if b.having[char] == nil {
-			b.having[char] = make([]nameSet, longest)
+		if b.namesByChar[char] == nil {
+			b.namesByChar[char] = make([]nameSet, longest)
 		}
-		b.having[char][position] |= name
+		b.namesByChar[char][position] |= name
 	}
 
 	for n, name := range names {
@@ -78,54 +79,55 @@ func newMatcher(names []string) *matcher {
 // match returns the names that match a pattern. The pattern must pass CheckPattern.
 func (b *matcher) match(pattern string) (found nameSet) {
 	fixed := len(pattern) - strings.Count(pattern, "*")
-	if fixed >= len(b.matching) {
+	if fixed >= len(b.candidateSets) {
 		return 0
 	}
 
-	all := b.matching[:len(b.matching)-fixed]
+	all := b.candidateSets[:len(b.candidateSets)-fixed]
 	clear(all)
 	all[0] = ^nameSet(0)
-	matching := all[:1] // until the first star, stars have consumed 0 characters, so only index 0 is in use
+	candidateSets := all[:1] // until the first star, stars have consumed 0 characters, so only index 0 is in use
 
 	position := 0
 	for _, char := range []byte(pattern) {
 		switch {
 		case char == '*':
-			matching = all
-			stretch(matching)
-		case b.having[char] == nil, !narrow(matching, b.having[char][position:]):
+			candidateSets = all
+			matchStar(candidateSets)
+		case b.namesByChar[char] == nil, !matchChar(candidateSets, b.namesByChar[char][position:]):
 			return 0
 		default:
 			position++
 		}
 	}
 
-	for n, names := range matching {
+	for n, names := range candidateSets {
 		found |= names & b.ofLength[fixed+n]
 	}
 	return found
 }
 
-// stretch handles a "*" in the pattern. matching[n] holds the names that can still match after the stars have consumed n
-// characters. The new star can consume any number more, so each name in matching[n] is added to all later elements.
-func stretch(matching []nameSet) {
+// matchStar handles a "*" in the pattern. candidateSets[n] holds the names that can still match after the stars have
+// consumed n characters. The new star can consume any number more, so each name in candidateSets[n] is added to all later
+// elements.
+func matchStar(candidateSets []nameSet) {
 	var earlier nameSet
-	for n, names := range matching {
+	for n, names := range candidateSets {
 		earlier |= names
-		matching[n] = earlier
+		candidateSets[n] = earlier
 	}
 }
 
-// narrow handles one pattern character other than "*". matching holds the names that fit the pattern up to that character.
-// narrow removes those that don't fit this character too, and reports whether any name is left.
-func narrow(matching, having []nameSet) bool {
+// matchChar handles one pattern character other than "*". candidateSets holds the names that fit the pattern before that
+// character. matchChar removes those that don't fit this character too, and reports whether any name is left.
+func matchChar(candidateSets, namesWithChar []nameSet) bool {
 	var remaining nameSet
 
-	// For each n, having[n] holds the names that have the right character in the right place if the stars have consumed n
-	// characters. For example, with the pattern "a*c" and n = 2, "c" must be a name's fourth character.
-	for n, names := range having[:len(matching)] {
-		matching[n] &= names
-		remaining |= matching[n]
+	// For each n, namesWithChar[n] holds the names that have the right character in the right place if the stars have
+	// consumed n characters. For example, with the pattern "a*c" and n = 2, "c" must be a name's fourth character.
+	for n, names := range namesWithChar[:len(candidateSets)] {
+		candidateSets[n] &= names
+		remaining |= candidateSets[n]
 	}
 	return remaining != 0
 }

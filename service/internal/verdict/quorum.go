@@ -130,7 +130,7 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	if s.outageCoversAll {
 		r.action = r.Advice
 	}
-	s.blameCutOff(r, s.in(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has))
+	s.blameCutOff(r, s.brokersInState(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has))
 	s.blameDown(r, s.downWith(nodes))
 	return r
 }

@@ -54,17 +54,17 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether the verdict should mention that coordsvc could not check a topic's partition count. A mention is
-// useful only if the operator can fix the cause, by trying again or by granting an ACL. Other causes are permanent, and
-// would clutter the message of every verdict.
-func isDoubt(gap inspect.Gap) bool {
+// hasFixableCause reports whether the verdict should mention that coordsvc could not check a topic's partition count. A
+// mention is useful only if the operator can fix the cause, by trying again or by granting an ACL. Other causes are
+// permanent, and would clutter the message of every verdict.
+func hasFixableCause(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
 // resizeDoubts returns a [doubt] for each internal topic whose partition count could not be checked because of a failed
 // request or a missing ACL. Only a failed request makes the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
-	for _, gap := range filter(s.resizeGaps(), isDoubt) {
+	for _, gap := range filter(s.resizeGaps(), hasFixableCause) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})
 	}
 	return doubts

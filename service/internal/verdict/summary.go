@@ -48,7 +48,7 @@ func (r *Report) Summary() Summary {
 	case r.facts.Evidence.Frozen && lead.toStart != nil:
 		s = r.frozenHeadline(lead)
 		said = append(said, r.facts.Evidence.FrozenClause())
-	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // report a likely crash before lag
+	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outageAdvice == "": // report a likely crash before lag
 		lead = r.Reasons[crash]
 		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
 		s.addEffects(lead.effects)
@@ -67,9 +67,9 @@ func (r *Report) Summary() Summary {
 	}
 	s.addNotChecked(r.NotChecked)
 
-	s.Action = r.action(lead)
+	s.Action = r.nextStep(lead)
 	if lead.urgency() > urgencyOfStart {
-		s.Action = joinSteps(r.outage, s.Action)
+		s.Action = joinSteps(r.outageAdvice, s.Action)
 	}
 
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
@@ -189,9 +189,9 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 }
 
 // lead picks the one problem that the summary names in its headline. If several problems are candidates (see
-// [Report.leading]), it picks the one that the operator must deal with first.
+// [Report.reasonsForMessage]), it picks the one that the operator must deal with first.
 func (r *Report) lead() Reason {
-	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
+	return slices.MinFunc(r.reasonsForMessage(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
 
 const (
@@ -213,9 +213,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the part of the summary that tells the operator what to do next. The advice is normally about the
+// nextStep returns the part of the summary that tells the operator what to do next. The advice is normally about the
 // argument `lead`, which is the problem in the summary's headline.
-func (r *Report) action(lead Reason) string {
+func (r *Report) nextStep(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
 	case r.ignorable != nil && slices.Equal(r.ignorable, lead.toStart):

@@ -67,8 +67,8 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo counts one partition and its topic in the tally t. Unlike [Stop.count], it doesn't record why the
-// partition is at risk.
+// addTo counts one partition and its topic in the tally t. Unlike [Stop.tallyRisk], it doesn't record why the partition
+// is at risk.
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
@@ -76,9 +76,9 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds an at-risk partition to the [tally] t, along with the cause, such as lagging replicas or a failed disk. The
-// result is true if the risk may pass by itself.
-func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
+// tallyRisk adds an at-risk partition to the [tally] t, along with the cause, such as lagging replicas or a failed disk.
+// The result is true if the risk may go away by itself.
+func (s *Stop) tallyRisk(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
 	failedDisk := s.failedDisksOf(p) != nil
@@ -173,7 +173,7 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 			continue
 		}
 
-		worst.WaitingHelps = s.count(&s.Topics.tallies[effect], topic.Name, &p, effect) && worst.WaitingHelps
+		worst.WaitingHelps = s.tallyRisk(&s.Topics.tallies[effect], topic.Name, &p, effect) && worst.WaitingHelps
 		if effect > worst.Effect {
 			worst.Effect, worst.Partitions, worst.Example, worst.Needed = effect, 0, partition, p.Required(topic.MinInSync)
 		}

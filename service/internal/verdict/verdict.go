@@ -83,8 +83,8 @@ type Reason struct {
 	covers func(inspect.Gap) bool
 	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
-	// outageFirst reports that Advice must begin with Stop.outage, the advice for bringing back failed nodes. The rule's
-	// own advice, if any, follows.
+	// outageFirst reports that Advice must begin with Stop.outageAdvice, the advice for bringing back failed nodes. The
+	// rule's own advice, if any, follows.
 	outageFirst bool
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
@@ -115,7 +115,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 		r.steps = []string{r.Advice}
 	}
 	if r.outageFirst {
-		r.Advice = joinSteps(s.outage, r.Advice)
+		r.Advice = joinSteps(s.outageAdvice, r.Advice)
 	}
 }
 
@@ -201,7 +201,7 @@ func (r Reason) IsKnown() bool { return r.isFault }
 func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
-	r.Cause = join(r.leading(), ", and ", func(reason Reason) string { return reason.Message })
+	r.Cause = join(r.reasonsForMessage(), ", and ", func(reason Reason) string { return reason.Message })
 	if r.NotChecked != nil {
 		r.Cause += ", and " + notCheckedClause(r.NotChecked)
 	}
@@ -213,7 +213,7 @@ func (r *Report) decide() {
 
 	var steps []string
 	if !r.WaitingHelps || slices.ContainsFunc(deciding, func(reason Reason) bool { return reason.outageFirst }) {
-		steps = append(steps, r.outage)
+		steps = append(steps, r.outageAdvice)
 	}
 	for _, reason := range deciding {
 		steps = append(steps, reason.stepsAmong(deciding)...)
@@ -227,9 +227,10 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading picks the reasons to mention in the report's message. Real problems in Kafka matter most to the operator, so it
-// picks the most severe of those. If coordsvc has found no real problem, leading returns all reasons.
-func (r *Report) leading() []Reason {
+// reasonsForMessage picks the reasons to mention in the report's message. Real problems in Kafka matter most to the
+// operator, so it picks the most severe of those. If coordsvc has found no real problem, reasonsForMessage returns all
+// reasons.
+func (r *Report) reasonsForMessage() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
 		return r.Reasons

@@ -51,7 +51,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 // withoutListener returns the brokers that have in-sync replicas, but are missing from Metadata's broker list because
 // they don't advertise the listener that coordsvc uses.
 func (s *Stop) withoutListener() partitions.Nodes {
-	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
+	return s.brokersInState(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
 // assumedControllers warns that coordsvc may have mistaken a new broker for a controller. Until a broker has registered,
