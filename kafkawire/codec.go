@@ -28,15 +28,15 @@ func decoder(src []byte, message string, key APIKey, v Version) codec {
 	return c
 }
 
-// encode runs the given function twice: once to validate the message, and once to write it. The function must be a closure
-// that uses c. Passing c to the function as an argument would make c escape to the heap.
-func (c *codec) encode(fields func()) ([]byte, error) {
-	fields()
+// encode calls visitFields twice: once to validate the message, and once to write it. visitFields must capture c in a
+// closure, because passing c to it as an argument would make c escape to the heap.
+func (c *codec) encode(visitFields func()) ([]byte, error) {
+	visitFields()
 	if c.check.err != nil {
 		return c.w.dst, c.check.err
 	}
 	c.writing = true
-	fields()
+	visitFields()
 	c.w.tags()
 	return c.w.dst, nil
 }

@@ -19,10 +19,10 @@ type ConsumerGroupDescribeResponse struct {
 func (*ConsumerGroupDescribeResponse) APIKey() APIKey { return APIKeyConsumerGroupDescribe }
 
 func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
-	var s assignmentSums
+	var s assignmentCodec
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 
-	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+	s.groupArray(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		c.unusedNullableString("ErrorMessage")
 		c.string("GroupId", &g.ID)
@@ -31,7 +31,7 @@ func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
 		c.int32("AssignmentEpoch", &s.Epoch)
 		c.string("AssignorName", &g.Assignor)
 
-		s.members(c, g, func(member *GroupMember) {
+		s.memberArray(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			c.nullableString("InstanceId", &member.InstanceID)
 			c.unusedNullableString("RackId")
@@ -40,8 +40,8 @@ func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
 			c.string("ClientHost", &member.ClientHost)
 			s.topicNames(c, "SubscribedTopicNames")
 			s.pattern(c, "SubscribedTopicRegex")
-			s.assignment(c, &s.member.Partitions) // the wire field Assignment
-			s.assignment(c, &s.member.Target)     // the wire field TargetAssignment
+			s.memberAssignment(c, &s.member.Partitions) // the wire field Assignment
+			s.memberAssignment(c, &s.member.Target)     // the wire field TargetAssignment
 			if c.version >= 1 {
 				c.unusedInt8("MemberType", -1)
 			}

@@ -19,12 +19,12 @@ type DescribeGroupsResponse struct {
 func (*DescribeGroupsResponse) APIKey() APIKey { return APIKeyDescribeGroups }
 
 func (m *DescribeGroupsResponse) fields(c *codec) {
-	var s assignmentSums
+	var s assignmentCodec
 	if c.version >= 1 {
 		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	}
 
-	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+	s.groupArray(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		if c.version >= 6 {
 			c.unusedNullableString("ErrorMessage")
@@ -35,7 +35,7 @@ func (m *DescribeGroupsResponse) fields(c *codec) {
 		s.unreadable = g.ProtocolType != "consumer"
 		c.string("ProtocolData", &g.Assignor)
 
-		s.members(c, g, func(member *GroupMember) {
+		s.memberArray(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			if c.version >= 4 {
 				c.nullableString("GroupInstanceId", &member.InstanceID)

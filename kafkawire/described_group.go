@@ -37,10 +37,10 @@ const (
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// groups encodes or decodes the Groups array of a DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe or
-// StreamsGroupDescribe response. The callback handles the fields of one group. While a group is decoded, s summarizes its
-// members' subscriptions and partitions, and groups stores the summary in the group's Assignment field.
-func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
+// groupArray encodes or decodes the Groups array of a DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe or
+// StreamsGroupDescribe response. The callback handles the fields of one group. When decoding, groupArray also sets each
+// group's Assignment field to a summary of its members' subscriptions and partitions.
+func (s *assignmentCodec) groupArray(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
 	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
 	// the members' metadata and assignments, which can be large, don't stay in memory.
 	c.r.copyEachString = true
@@ -56,10 +56,10 @@ func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*D
 	})
 }
 
-// members encodes or decodes a group's list of members. It calls the given function once for each member, to encode or
-// decode that member's fields. The function reads the member's epoch and partition counts from s.member when encoding, and
-// stores them there when decoding.
-func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
+// memberArray encodes or decodes a group's list of members. It calls the given function once for each member, to encode
+// or decode that member's fields. The function reads the member's epoch and partition counts from s.member when
+// encoding, and stores them there when decoding.
+func (s *assignmentCodec) memberArray(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {
 		if c.decoding && i == 0 {

@@ -80,15 +80,15 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 }
 
 // groupsResponseToKmsg converts the response of an API in groupAPIs to kmsg's type. It uses reflection, because kmsg has
-// a separate type for each API. It passes each kmsg group and member to the prepare function, and then copies the fields
-// that both packages have.
-func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
+// a separate type for each API. initStruct gives each kmsg group and member its initial values, such as defaults or
+// random ones. The fields that kafkawire also has are then overwritten with the values from m.
+func groupsResponseToKmsg(m Request, initStruct func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
 	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)
 
 	set := func(s reflect.Value, fields map[string]any) {
-		prepare(s)
+		initStruct(s)
 		for name, value := range fields {
 			if f := s.FieldByName(name); f.IsValid() {
 				f.Set(reflect.ValueOf(value))

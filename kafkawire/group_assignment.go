@@ -70,10 +70,11 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums converts between a group's members on the wire and their summary, a [GroupAssignment]. When decoding,
-// it adds each member to the summary. When encoding for a test broker, it makes up subscriptions and assignments that
-// match the summary. One assignmentSums is reused for group after group.
-type assignmentSums struct {
+// An assignmentCodec encodes or decodes the subscriptions and assignments of a group's members. The wire format lists
+// them in full, but the Go struct keeps only a summary, a [GroupAssignment]. When decoding, the codec adds each member
+// to the summary. When encoding for a test broker, it makes up subscriptions and assignments that match the summary. One
+// assignmentCodec is reused for all groups of a response.
+type assignmentCodec struct {
 	GroupAssignment
 
 	member          MemberAssignment // the current member's epoch and partition counts
@@ -90,7 +91,7 @@ type assignmentSums struct {
 type topicSet [maxGroupTopics]bool
 
 // start resets s for the next group. The argument is the assignment to encode, or nil while decoding.
-func (s *assignmentSums) start(a *GroupAssignment) {
+func (s *assignmentCodec) start(a *GroupAssignment) {
 	s.GroupAssignment = GroupAssignment{}
 	if a != nil {
 		s.GroupAssignment = *a
@@ -101,7 +102,7 @@ func (s *assignmentSums) start(a *GroupAssignment) {
 }
 
 // startMember makes the group's member at index i the one that is encoded or decoded next.
-func (s *assignmentSums) startMember(i int) {
+func (s *assignmentCodec) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}
 	if i < len(s.Members) {
@@ -117,7 +118,7 @@ func (s *assignmentSums) startMember(i int) {
 
 // result returns the decoded assignment. It returns nil if the group has no members, or if a member's subscription or
 // assignment could not be read.
-func (s *assignmentSums) result() *GroupAssignment {
+func (s *assignmentCodec) result() *GroupAssignment {
 	if len(s.Members) == 0 || s.unreadable {
 		return nil
 	}
@@ -128,9 +129,9 @@ func (s *assignmentSums) result() *GroupAssignment {
 	return new(s.GroupAssignment)
 }
 
-// topic returns the index of the named topic in s.Topics, and adds the topic first if it is new. If a new topic doesn't
-// fit in the list, it sets s.MoreTopics and returns -1.
-func (s *assignmentSums) topic(name []byte) int {
+// findOrAddTopic returns the index of the named topic in s.Topics, and adds the topic first if it is new. If a new topic
+// doesn't fit in the list, it sets s.MoreTopics and returns -1.
+func (s *assignmentCodec) findOrAddTopic(name []byte) int {
 	if n, known := s.positions[string(name)]; known {
 		return n
 	}
@@ -147,8 +148,9 @@ func (s *assignmentSums) topic(name []byte) int {
 	return len(s.Topics) - 1
 }
 
-// internalTopic adds a new name to s.InternalTopics, or sets s.MoreInternalTopics if the name doesn't fit in the list.
-func (s *assignmentSums) internalTopic(name []byte) {
+// addInternalTopic adds name to s.InternalTopics, unless it is already there. If the list already has maxGroupTopics
+// names, it sets s.MoreInternalTopics instead.
+func (s *assignmentCodec) addInternalTopic(name []byte) {
 	switch {
 	case slices.ContainsFunc(s.InternalTopics, func(known string) bool { return known == string(name) }):
 	case len(s.InternalTopics) == maxGroupTopics:
@@ -160,7 +162,7 @@ func (s *assignmentSums) internalTopic(name []byte) {
 
 // firstTopic returns the name of the group's first topic, or "". Encode must name a topic for each assigned partition, but
 // a [GroupAssignment] only counts each member's partitions. So Encode puts all partitions into the first topic.
-func (s *assignmentSums) firstTopic() string {
+func (s *assignmentCodec) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
 	}
@@ -168,7 +170,7 @@ func (s *assignmentSums) firstTopic() string {
 }
 
 // topicNames encodes or decodes an array of subscribed topic names. A decoder adds them to s.Topics and s.subscribed.
-func (s *assignmentSums) topicNames(c *codec, field string) {
+func (s *assignmentCodec) topicNames(c *codec, field string) {
 	topics := s.Topics
 	if split := min(1, len(topics)); s.SubscriptionsDiffer && s.index == 0 {
 		topics = topics[:split]
@@ -178,7 +180,7 @@ func (s *assignmentSums) topicNames(c *codec, field string) {
 	for i := range c.length(field, c.r.minString(), len(topics)) {
 		if !c.decoding {
 			c.string(field, &topics[i].Name)
-		} else if n := s.topic(c.r.stringView(field)); n >= 0 {
+		} else if n := s.findOrAddTopic(c.r.stringView(field)); n >= 0 {
 			s.subscribed[n] = true
 		}
 	}
@@ -186,7 +188,7 @@ func (s *assignmentSums) topicNames(c *codec, field string) {
 
 // pattern encodes or decodes a member's topic subscription regex. If several members of a group have a regex, decoding
 // keeps only the first one.
-func (s *assignmentSums) pattern(c *codec, field string) {
+func (s *assignmentCodec) pattern(c *codec, field string) {
 	if c.decoding && s.Pattern != "" {
 		c.unusedNullableString(field)
 		return
@@ -194,9 +196,10 @@ func (s *assignmentSums) pattern(c *codec, field string) {
 	c.nullableString(field, &s.Pattern)
 }
 
-// assignment encodes or decodes one member's current or target assignment, in a consumer group or a share group. A
-// decoder adds the number of assigned partitions to *count. An encoder writes *count partitions.
-func (s *assignmentSums) assignment(c *codec, count *int32) {
+// memberAssignment encodes or decodes one member's current or target assignment, in a consumer group or a share group. A
+// decoder adds the number of assigned partitions to *count. An encoder makes up *count partitions of the group's first
+// topic.
+func (s *assignmentCodec) memberAssignment(c *codec, count *int32) {
 	c.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
 		c.unusedUUID("TopicId")
 		s.topicPartitions(c, count)
@@ -207,10 +210,10 @@ func (s *assignmentSums) assignment(c *codec, count *int32) {
 // topicPartitions encodes or decodes the name and the partitions of one topic in an assignment. A decoder returns the
 // topic's index in s.Topics, or -1 if the topic has no partitions in this assignment or doesn't fit in s.Topics. An
 // encoder always returns -1.
-func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
+func (s *assignmentCodec) topicPartitions(c *codec, count *int32) int {
 	n := -1
 	if c.decoding {
-		n = s.topic(c.r.stringView("TopicName"))
+		n = s.findOrAddTopic(c.r.stringView("TopicName"))
 	} else {
 		c.unusedString("TopicName", s.firstTopic())
 	}
@@ -218,10 +221,10 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	var end int32
 	if n >= 0 && s.Owned != nil && s.subscribed[n] {
 		owned := s.Owned[s.Topics[n].Name]
-		end = countPartitions(c, count, 0, &owned)
+		end = partitionArray(c, count, 0, &owned)
 		s.Owned[s.Topics[n].Name] = owned
 	} else {
-		end = countPartitions(c, count, s.handedOut, nil)
+		end = partitionArray(c, count, s.handedOut, nil)
 	}
 
 	if n < 0 || end == 0 {
@@ -231,24 +234,23 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers. A decoder adds the array's length to
-// *count, and an encoder writes *count numbers. The result is the highest number plus one: 8 for the array
-// [2, 7], and 0 for an empty array.
-func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
+// partitionArray encodes or decodes an array of partition numbers. An encoder writes *count consecutive numbers,
+// starting at firstPartition. A decoder adds the array's length to *count. Both return the highest number plus one: 8
+// for the array [2, 7], and 0 for an empty array.
+func partitionArray(c *codec, count *int32, firstPartition int32, partitionList *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
 		*count += int32(n)
 	}
 	for i := range n {
-		// When encoding, write consecutive partition numbers that start at first. When decoding, c.int32 replaces this value
-		// with the number in the message.
-		partition := first + int32(i)
+		// Only an encoder uses this value. A decoder overwrites it with the number from the message.
+		partition := firstPartition + int32(i)
 		c.int32("Partitions", &partition)
 		end = max(end, min(partition, math.MaxInt32-1)+1)
 
 		// A caller that needs the partition numbers themselves passes a list to collect them in.
-		if kept != nil {
-			*kept = appendCompactly(*kept, partition)
+		if partitionList != nil {
+			*partitionList = appendCompactly(*partitionList, partition)
 		}
 	}
 	return end

@@ -5,7 +5,7 @@ package kafkawire
 // group's Assignment is lost, and the rest of the response is still returned.
 
 // classicSubscription encodes or decodes a ConsumerProtocolSubscription.
-func (s *assignmentSums) classicSubscription(c *codec, field string) {
+func (s *assignmentCodec) classicSubscription(c *codec, field string) {
 	inner := c.embedded(field)
 	if c.decoding && inner.r.left() == 0 {
 		s.unreadable = true
@@ -17,13 +17,14 @@ func (s *assignmentSums) classicSubscription(c *codec, field string) {
 	s.SubscriptionsDiffer = s.SubscriptionsDiffer || s.subscribed != s.firstSubscribed
 
 	if c.decoding && (s.index == 0 || s.subscribed != s.firstSubscribed) {
-		s.addSubscribed()
+		s.initOwnedEntries()
 	}
 }
 
-// addSubscribed adds the current member's subscribed topics to s.Owned, so that a topic appears there even if none of its
-// partitions is assigned. It skips topics that are not in s.Topics.
-func (s *assignmentSums) addSubscribed() {
+// initOwnedEntries makes sure that the map s.Owned has an entry for each topic that the current member subscribes to. A
+// new entry is empty, and stays empty if none of the topic's partitions is assigned. Topics that didn't fit in s.Topics
+// get no entry.
+func (s *assignmentCodec) initOwnedEntries() {
 	for n, topic := range s.Topics {
 		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {
 			continue
@@ -38,7 +39,7 @@ func (s *assignmentSums) addSubscribed() {
 
 // classicAssignment encodes or decodes a ConsumerProtocolAssignment. The bytes field that holds it is empty if the
 // group's leader left the member out of the assignment.
-func (s *assignmentSums) classicAssignment(c *codec, field string) {
+func (s *assignmentCodec) classicAssignment(c *codec, field string) {
 	inner := c.embedded(field)
 	count := &s.member.Partitions
 	s.consumerMessage(c, &inner, func() {
@@ -66,7 +67,7 @@ func (c *codec) embedded(field string) codec {
 // consumerMessage encodes or decodes a consumer's subscription or assignment, which Kafka nests in a bytes field of the
 // outer message. The codec c handles the outer message, and the codec "inner" handles the nested one (see
 // [codec.embedded]). The callback handles the nested fields that follow the version number.
-func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
+func (s *assignmentCodec) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	// Decode only the first fields of the nested message, because the rest differs between versions.
 	case c.decoding && !s.unreadable && inner.r.left() > 0:

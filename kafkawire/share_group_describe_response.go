@@ -19,10 +19,10 @@ type ShareGroupDescribeResponse struct {
 func (*ShareGroupDescribeResponse) APIKey() APIKey { return APIKeyShareGroupDescribe }
 
 func (m *ShareGroupDescribeResponse) fields(c *codec) {
-	var s assignmentSums
+	var s assignmentCodec
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 
-	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+	s.groupArray(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		c.unusedNullableString("ErrorMessage")
 		c.string("GroupId", &g.ID)
@@ -31,14 +31,14 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 		c.int32("AssignmentEpoch", &s.Epoch)
 		c.string("AssignorName", &g.Assignor)
 
-		s.members(c, g, func(member *GroupMember) {
+		s.memberArray(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			c.unusedNullableString("RackId")
 			c.int32("MemberEpoch", &s.member.Epoch)
 			c.string("ClientId", &member.ClientID)
 			c.string("ClientHost", &member.ClientHost)
 			s.topicNames(c, "SubscribedTopicNames")
-			s.assignment(c, &s.member.Partitions)
+			s.memberAssignment(c, &s.member.Partitions)
 		})
 
 		c.unusedInt32("AuthorizedOperations", operationsNotAsked)

@@ -19,9 +19,9 @@ type StreamsGroupDescribeResponse struct {
 func (*StreamsGroupDescribeResponse) APIKey() APIKey { return APIKeyStreamsGroupDescribe }
 
 func (m *StreamsGroupDescribeResponse) fields(c *codec) {
-	var s assignmentSums
+	var s assignmentCodec
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
-	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+	s.groupArray(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		c.unusedNullableString("ErrorMessage")
 		c.string("GroupId", &g.ID)
@@ -29,7 +29,7 @@ func (m *StreamsGroupDescribeResponse) fields(c *codec) {
 		c.unusedInt32("GroupEpoch", 0)
 		c.int32("AssignmentEpoch", &s.Epoch)
 		c.nullableStruct("Topology", len(s.Topics) > 0, func() { streamsTopology(c, &s) })
-		s.members(c, g, func(member *GroupMember) { streamsMember(c, &s, member) })
+		s.memberArray(c, g, func(member *GroupMember) { streamsMember(c, &s, member) })
 		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
 		if c.version >= 1 {
 			c.nullableStruct("TopologyDescription", false, func() { streamsDescription(c) })
@@ -56,7 +56,7 @@ func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
 
 // streamsTopology encodes or decodes the topology of a streams group. A decoder keeps only the topic names, and an
 // encoder puts all topics into one subtopology.
-func streamsTopology(c *codec, s *assignmentSums) {
+func streamsTopology(c *codec, s *assignmentCodec) {
 	c.unusedInt32("Epoch", 0)
 	if c.skipNull("Subtopologies", 1) {
 		return
@@ -70,7 +70,7 @@ func streamsTopology(c *codec, s *assignmentSums) {
 	})
 }
 
-func streamsMember(c *codec, s *assignmentSums, member *GroupMember) {
+func streamsMember(c *codec, s *assignmentCodec, member *GroupMember) {
 	c.string("MemberId", &member.MemberID)
 	c.int32("MemberEpoch", &s.member.Epoch)
 	c.nullableString("InstanceId", &member.InstanceID)
@@ -93,10 +93,10 @@ func streamsMember(c *codec, s *assignmentSums, member *GroupMember) {
 
 // streamsAssignment encodes or decodes a member's current or target assignment. Only the number of active tasks is kept,
 // in *count.
-func streamsAssignment(c *codec, s *assignmentSums, count *int32) {
+func streamsAssignment(c *codec, s *assignmentCodec, count *int32) {
 	c.summedStructs("ActiveTasks", minTopic, oneIf(*count > 0), func() {
 		c.unusedString("SubtopologyId", s.firstTopic())
-		countPartitions(c, count, 0, nil)
+		partitionArray(c, count, 0, nil)
 	})
 	streamsTasks(c, "StandbyTasks")
 	streamsTasks(c, "WarmupTasks")
@@ -105,10 +105,10 @@ func streamsAssignment(c *codec, s *assignmentSums, count *int32) {
 
 // streamsTopics encodes or decodes an array of repartition or changelog topics. A decoder adds their names to
 // s.InternalTopics, and an encoder writes the given names.
-func streamsTopics(c *codec, s *assignmentSums, field string, names []string) {
+func streamsTopics(c *codec, s *assignmentCodec, field string, names []string) {
 	c.summedStructs(field, 1, len(names), func() {
 		if c.decoding {
-			s.internalTopic(c.r.stringView("Name"))
+			s.addInternalTopic(c.r.stringView("Name"))
 		} else {
 			c.unusedString("Name", names[0])
 			names = names[1:]

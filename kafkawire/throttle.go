@@ -10,10 +10,10 @@ type ThrottledResponse interface {
 }
 
 // throttleFrom returns how long the client still has to wait, given the throttle time in a response. Before KIP-219, a
-// broker delayed the response itself, so no wait remains and the result is 0. The first argument is the version in which
-// the API adopted KIP-219.
-func (v Version) throttleFrom(first Version, millis int32) int32 {
-	if v < first {
+// broker delayed the response itself, so no wait remains and the result is 0. kip219Version is the version in which the
+// API adopted KIP-219.
+func (v Version) throttleFrom(kip219Version Version, millis int32) int32 {
+	if v < kip219Version {
 		return 0
 	}
 	return millis
