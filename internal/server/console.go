@@ -39,10 +39,10 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor is how many times more memory a console page reserves per request byte than an API call does. A page needs
-// more, because its HTML contains several escaped copies of each key. To make up for that, a page's request body may be
-// only a quarter as large as an API call's.
-const pageFactor = 4
+// pageMemoryFactor multiplies the memory that is reserved per request byte, if the request is for a console page. A page
+// needs more memory than an API call, because its HTML contains several escaped copies of each key. The size limit for a
+// page's request body is divided by the same factor, to offset the larger reservation.
+const pageMemoryFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.
 func (c *restCall) reservePage(l *limiter, memory *reservation) error {
@@ -50,7 +50,7 @@ func (c *restCall) reservePage(l *limiter, memory *reservation) error {
 		if err := checkHead(c.r); err != nil {
 			return err
 		}
-		if err := memory.take(pageFactor * memoryPerByte * int64(len(c.r.RequestURI))); err != nil {
+		if err := memory.take(pageMemoryFactor * memoryPerByte * int64(len(c.r.RequestURI))); err != nil {
 			return err
 		}
 	}
@@ -88,11 +88,11 @@ func (consoleAPI) ReadBody(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, l.reportLimit(err)
 	}
-	if limit := l.maxMessageBytes / pageFactor; len(body) > limit {
+	if limit := l.maxMessageBytes / pageMemoryFactor; len(body) > limit {
 		return nil, l.reportLimit(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMessageBytes, int64(limit),
 			fmt.Sprintf("the form exceeds %d bytes, a quarter of the setting %s; send fewer keys, or use the API", limit, LimitMessageBytes)))
 	}
-	return body, l.reportLimit(memory.take((pageFactor - 1) * memoryPerByte * int64(len(body))))
+	return body, l.reportLimit(memory.take((pageMemoryFactor - 1) * memoryPerByte * int64(len(body))))
 }
 
 func (consoleAPI) ReadQuery(query string, request proto.Message) error {

@@ -142,9 +142,9 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare gives back the call's place in a share, and is nil if the call holds none. A share is the part of a
+	// onReleaseShare gives back the call's place in a share, and is nil if the call holds none. A share is the part of a
 	// server-wide limit that one cluster, or one kind of call, may use (see shares.go).
-	leaveShare func()
+	onReleaseShare func()
 }
 
 func (l *limiter) admit() (*permit, error) {
@@ -155,15 +155,15 @@ func (l *limiter) admit() (*permit, error) {
 }
 
 func (p *permit) release() {
-	p.endShare()
+	p.releaseShare()
 	p.memory.release()
 	p.limits.inFlight.leave()
 }
 
-func (p *permit) endShare() {
-	if p.leaveShare != nil {
-		p.leaveShare()
-		p.leaveShare = nil
+func (p *permit) releaseShare() {
+	if p.onReleaseShare != nil {
+		p.onReleaseShare()
+		p.onReleaseShare = nil
 	}
 }
 
@@ -197,9 +197,9 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls in a row, and reuses one permit for all of them. The page's previous call
-			// may still be counted against its cluster's limits, although it has finished, so stop counting that call.
-			permit.endShare()
+			// A console page makes several API calls in a row, and reuses one permit for all of them. The previous call has
+			// finished, but the permit may still hold that call's place in its cluster's share, so release that place.
+			permit.releaseShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {

@@ -222,13 +222,13 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
-		statuses(logger),                // inside logging, so that the log has the same status as the response
-		deadline(cfg.MaxTimeout),        // before the first step that may wait
-		authenticate(access),            // before admission, so that unauthenticated calls don't count as in flight
-		admission(limits),               // counts the call as in flight, and reads the request
-		policy(access, cfg.Clusters),    // after admission, because it needs the request
-		sharing(newShares(cfg, limits)), // after policy, which chooses the call's Kafka cluster; may wait
-		endOnDrain(s.drain.streams),     // for streams only
+		statuses(logger),                      // inside logging, so that the log has the same status as the response
+		deadline(cfg.MaxTimeout),              // before the first step that may wait
+		authenticate(access),                  // before admission, so that unauthenticated calls don't count as in flight
+		admission(limits),                     // counts the call as in flight, and reads the request
+		policy(access, cfg.Clusters),          // after admission, because it needs the request
+		sharing(newShareLimiter(cfg, limits)), // after policy, which chooses the call's Kafka cluster; may wait
+		endOnDrain(s.drain.streams),           // for streams only
 	}
 	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, &s.drain.stopping, logger)
 	if err != nil {

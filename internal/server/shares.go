@@ -14,9 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// shares divides the limits on calls in flight and on memory, so that expensive calls can't starve plain lookups, and one
-// cluster can't starve the others. The expensive calls are called inspections: lists (ListKeys, ListPartitions), checks
-// (OkToStop, IsWhole), and lookups with explanations. Inspections may have to wait in a queue (turns.go).
+// A shareLimiter divides the server's limits on calls in flight and on memory among the clusters and the kinds of calls,
+// so that expensive calls can't starve plain lookups, and one cluster can't starve the others. The expensive calls are
+// called inspections: lists (ListKeys, ListPartitions), checks (OkToStop, IsWhole), and lookups with explanations.
+// Inspections may have to wait in a queue (turns.go).
 //
 //	what is limited                          in all clusters together       in one cluster
 //	inspections, running or waiting          1/4 of MaxCallsInFlight        1/4 of MaxCallsInFlight (*)
@@ -27,8 +28,8 @@ import (
 //	memory of lists kept for later pages     1/4 of MaxMemory
 //
 // A (*) in the table means that the limit is halved if there are several clusters. The memory of plain lookups has a
-// separate limit (see [shares.admitLookup]).
-type shares struct {
+// separate limit (see [shareLimiter.admitLookup]).
+type shareLimiter struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
 	defaultTimeout time.Duration
@@ -54,8 +55,8 @@ type clusterShare struct {
 	lists, others *queue
 }
 
-func newShares(cfg Config, limits *limiter) *shares {
-	return &shares{
+func newShareLimiter(cfg Config, limits *limiter) *shareLimiter {
+	return &shareLimiter{
 		limits:         limits,
 		several:        cfg.Clusters != nil && cfg.Clusters.Several(),
 		defaultTimeout: cfg.DefaultTimeout,
@@ -67,7 +68,7 @@ func newShares(cfg Config, limits *limiter) *shares {
 	}
 }
 
-func (s *shares) of(cluster string) *clusterShare {
+func (s *shareLimiter) of(cluster string) *clusterShare {
 	if share, ok := s.clusters.Load(cluster); ok {
 		return share.(*clusterShare)
 	}
@@ -86,9 +87,9 @@ func (s *shares) of(cluster string) *clusterShare {
 }
 
 // sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's capacity. It
-// refuses a call that would exceed the limits described at [shares]. An expensive call, such as OkToStop, may wait in a
-// queue for up to half of its timeout. The call counts against the limits until [permit.release] runs.
-func sharing(s *shares) step {
+// refuses a call that would exceed the limits described at [shareLimiter]. An expensive call, such as OkToStop, may wait
+// in a queue for up to half of its timeout. The call counts against the limits until [permit.release] runs.
+func sharing(s *shareLimiter) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -111,7 +112,7 @@ func sharing(s *shares) step {
 			timeout := s.timeoutOf(ctx, req)
 			ends := time.Now().Add(timeout)
 			call := &inspection{shares: s, memory: &record.permit.memory}
-			record.permit.leaveShare = call.release
+			record.permit.onReleaseShare = call.release
 			record.waits = new(waits.Record)
 			ctx = waits.With(ctx, record.waits)
 
@@ -119,7 +120,7 @@ func sharing(s *shares) step {
 			err := call.admit(ctx, s.of(record.cluster), req, timeout/2)
 			admitted()
 			if err != nil {
-				record.permit.endShare()
+				record.permit.releaseShare()
 				return nil, err
 			}
 
@@ -135,19 +136,19 @@ func sharing(s *shares) step {
 
 // admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. It returns an error if
 // the cluster has used up its share. service.Clusters has a similar rule for the number of calls in flight.
-func (s *shares) admitLookup(p *permit, cluster string) error {
+func (s *shareLimiter) admitLookup(p *permit, cluster string) error {
 	// A single cluster has no other clusters to leave room for.
 	if !s.several {
 		return nil
 	}
 	c, memory, need := s.of(cluster), s.limits.memory, p.memory.taken
-	others := c.lookups.Add(need) - need
-	p.leaveShare = func() { c.lookups.Add(-need) }
+	heldByCluster := c.lookups.Add(need) - need
+	p.onReleaseShare = func() { c.lookups.Add(-need) }
 
 	// Refuse the lookup if this cluster's lookups already hold more memory than is still free. For example, if they hold 51
 	// MB out of 100 MB, at most 49 MB is free, so the cluster gets no more.
-	if others > max(0, memory.limitFor(need)-memory.used.Load()) {
-		p.endShare()
+	if heldByCluster > max(0, memory.limitFor(need)-memory.used.Load()) {
+		p.releaseShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")
 	}
 	return nil
@@ -155,7 +156,7 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 
 // timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. It repeats
 // the timeout rules of package service, except for the safety margin that package service leaves before a deadline.
-func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
+func (s *shareLimiter) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {
 		timeout, most = most, time.Until(ends)
@@ -168,7 +169,7 @@ func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 
 // reserveKeptList implements service.Reserve. It reserves memory for a ListKeys result, which the service caches to serve
 // later pages. reserveKeptList returns a function that frees the memory, or nil if not enough memory is available.
-func (s *shares) reserveKeptList(bytes int64) (release func()) {
+func (s *shareLimiter) reserveKeptList(bytes int64) (release func()) {
 	if !s.kept.take(bytes) {
 		return nil
 	}

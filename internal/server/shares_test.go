@@ -155,7 +155,7 @@ func TestCachedListResultsUseAtMostAQuarterOfTheMemoryLimit(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxMemory = 400
 	limits := newLimiter(cfg)
-	s := newShares(cfg, limits)
+	s := newShareLimiter(cfg, limits)
 	release := s.reserveKeptList(100)
 	require.EqualValues(t, 100, limits.memory.used.Load())
 	require.Nil(t, s.reserveKeptList(1))

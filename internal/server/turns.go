@@ -32,7 +32,7 @@ func newQueue(size int64, running *quota) *queue {
 // what the call has taken from the limits on memory and on concurrent calls. Always call [inspection.release] at the end,
 // even if [inspection.admit] fails.
 type inspection struct {
-	shares *shares
+	shares *shareLimiter
 	memory *reservation // the memory reserved for the call, which belongs to its permit
 	waited bool
 

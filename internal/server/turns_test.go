@@ -16,18 +16,18 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func sharesWith(memory int64, clusters bool) *shares {
+func sharesWith(memory int64, clusters bool) *shareLimiter {
 	cfg := DefaultConfig()
 	cfg.MaxMemory = memory
 	if clusters {
 		cfg.Clusters = anyClusters{}
 	}
-	return newShares(cfg, newLimiter(cfg))
+	return newShareLimiter(cfg, newLimiter(cfg))
 }
 
 // inspect reserves requestBytes of memory, and tries to admit an inspection, which is an expensive call such as OkToStop.
 // An admitted call counts toward the limits until the test releases it. On an error, inspect releases everything itself.
-func inspect(t *testing.T, s *shares, cluster string, req any, requestBytes int64, timeout time.Duration) (*inspection, error) {
+func inspect(t *testing.T, s *shareLimiter, cluster string, req any, requestBytes int64, timeout time.Duration) (*inspection, error) {
 	t.Helper()
 	call := &inspection{shares: s, memory: &reservation{of: s.limits.memory}}
 	err := call.memory.take(requestBytes)
