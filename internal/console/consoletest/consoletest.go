@@ -148,7 +148,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	network := kafkatest.NewNetwork()
 	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", s.addr(node)) }
 	var stopped atomic.Bool
-	s.layout.Alter = s.listUntil(&stopped)
+	s.layout.Alter = s.keepInMetadataUntil(&stopped)
 	brokers, err := democluster.Start(s.layout)
 	require.NoError(t, err)
 
@@ -179,7 +179,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
-			return len(cluster.Departed()) == len(s.stopping())
+			return len(cluster.Departed()) == len(s.departingBrokers())
 		}, time.Minute, time.Millisecond)
 	}
 	return service.NewCoordinatorService(finder, cluster, service.Limits{})
@@ -193,9 +193,9 @@ func (s scene) host(node int32) string {
 
 func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
 
-// stopping returns the brokers that are listed at first and then disappear, so that coordsvc sees them leave the
+// departingBrokers returns the brokers that are listed at first and then disappear, so that coordsvc sees them leave the
 // cluster.
-func (s scene) stopping() []int32 {
+func (s scene) departingBrokers() []int32 {
 	switch s.name {
 	case "healing":
 		return []int32{4} // broker 4 has no replicas
@@ -206,10 +206,10 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil returns a hook for Layout.Alter that lets coordsvc see brokers leave the cluster. At first, the hook pretends
-// that the brokers from [scene.stopping] are still members, by adding them to Metadata responses. They disappear when the
-// caller sets the stopped flag.
-func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
+// keepInMetadataUntil returns a hook for Layout.Alter that adds [scene.departingBrokers] to Metadata responses until the
+// caller sets the stopped flag. So coordsvc first sees those brokers as members of the cluster, and then sees them
+// leave.
+func (s scene) keepInMetadataUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
 			s.layout.Alter(from, resp)
@@ -218,7 +218,7 @@ func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 		if !ok || stopped.Load() {
 			return
 		}
-		for _, node := range s.stopping() {
+		for _, node := range s.departingBrokers() {
 			if node != from {
 				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
 			}
