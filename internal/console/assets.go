@@ -18,10 +18,10 @@ var files embed.FS
 var templates = sync.OnceValue(func() *template.Template {
 	all := template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords, "isGrant": isGrant,
-		"lines": commandLines, "visible": visible, "exact": exact, "prose": linkManual,
+		"lines": commandLines, "visible": labelInvisibleChars, "exact": exact, "prose": linkManual,
 	}).ParseFS(files, "templates/*.html"))
 	for _, t := range all.Templates() {
-		addVisible(t.Tree.Root)
+		appendVisibleCall(t.Tree.Root)
 	}
 	return all
 })

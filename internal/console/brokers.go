@@ -165,7 +165,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known), table.retired(known)),
+		Notices:   slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	a.addWarnings(resp.GetWarnings())

@@ -19,8 +19,8 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 }
 
 // healthNotices holds the wording and color of the notices about unhealthy partitions. For example, the row for LOADING
-// produces "The keys in 3 partitions are still loading" as a warning. [brokerTable.problems] words the notices about
-// missing leaders and failing commits itself.
+// produces "The keys in 3 partitions are still loading" as a warning. The notices about missing leaders and failing
+// commits are not in this table (see [brokerTable.problemNotices]).
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -31,8 +31,8 @@ var healthNotices = []struct {
 	{notChecked, " may be unable to commit.", warn},
 }
 
-// problems returns a notice for each current problem of the cluster, worst first.
-func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
+// problemNotices returns a notice for each current problem of the cluster, worst first.
+func (t *brokerTable) problemNotices(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
 		n := notice{
 			Tone: bad, Lead: "The keys in " + english.Count(len(lost), "partition") + " have no coordinator.",

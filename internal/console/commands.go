@@ -100,8 +100,8 @@ func (p *page) curl(path string, params url.Values, options ...string) string {
 	return line + shell.Line(append([]string{p.serviceURL() + withQuery(path, params)}, options...)...)
 }
 
-// commandLines splits shell commands into lines. The template must write them one by one, because [visible] treats a line
-// break as an invisible character, and would replace it with a label.
+// commandLines splits shell commands into lines. The template must write them one by one, because [labelInvisibleChars]
+// treats a line break as an invisible character, and would replace it with a label.
 func commandLines(commands string) []string { return strings.Split(commands, "\n") }
 
 type commandWord struct {

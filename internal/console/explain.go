@@ -87,7 +87,7 @@ func keyHeadline(r *result) headline {
 	if f.works() {
 		return headlineWithName(fmt.Sprintf("Broker %d is the coordinator for ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
 	}
-	return headlineWithName(f.before, r.GetKey(), f.one)
+	return headlineWithName(f.prefix, r.GetKey(), f.singularSuffix)
 }
 
 // outlook returns a sentence about what may happen next to a key whose coordinator works, for example which broker would

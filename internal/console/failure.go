@@ -146,28 +146,28 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess tells the user that the access policy has denied a lookup, and suggests a policy rule that would allow the
-// lookup. The parameter allKeys holds the requested keys, and n is the number of denied keys. The API's error may name
-// only some of the denied keys, and namedKeys holds those.
-func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
-	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
-	if n == len(allKeys) {
-		what = english.Form(n, "this "+kind.Noun, "these "+kind.Noun+"s")
+// requestAccess tells the user that the access policy has denied a lookup, and suggests a policy rule that would allow
+// the lookup. keysToAllow holds the denied keys that the API's error names. The error may omit some, so deniedCount can
+// be larger than len(keysToAllow).
+func (p *page) requestAccess(a *answer, kind *keyKind, requestedKeys, keysToAllow []string, deniedCount int) {
+	what := fmt.Sprintf("%d of %s", deniedCount, kind.count(len(requestedKeys)))
+	if deniedCount == len(requestedKeys) {
+		what = english.Form(deniedCount, "this "+kind.Noun, "these "+kind.Noun+"s")
 	}
 
-	// The page suggests a policy rule that must allow all n denied keys. If the error lists only some of those keys, make
-	// the rule cover every requested key.
-	if n > len(namedKeys) {
-		namedKeys = allKeys
+	// The page suggests a policy rule that must allow all denied keys. If the error lists only some of those keys, make the
+	// rule cover every requested key.
+	if deniedCount > len(keysToAllow) {
+		keysToAllow = requestedKeys
 	}
-	if len(namedKeys) > maxNamedKeys {
-		namedKeys = []string{commonPrefix(namedKeys)}
+	if len(keysToAllow) > maxNamedKeys {
+		keysToAllow = []string{commonPrefix(keysToAllow)}
 	}
 
 	a.Tone, a.Headline = locked, headlineWithName("", p.Caller, " is not allowed to look up "+what+p.In())
 	a.Cause, a.SignIn = "No rule in the coordsvc policy grants this access.", p.Tokens
-	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, namedKeys)}
-	if slices.Contains(namedKeys, "") {
+	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, keysToAllow)}
+	if slices.Contains(keysToAllow, "") {
 		a.Fix.Text = "This rule allows all " + kind.Noun + "s. Narrow its prefixes, and send it to whoever runs coordsvc:"
 	}
 	for i := range a.Refused {

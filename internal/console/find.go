@@ -146,7 +146,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 		return section
 	}
 	section.Problem = &notice{
-		Tone: f.state.Tone, Lead: f.before + s.Kind.count(len(same)) + english.Form(len(same), f.one, f.many) + ".",
+		Tone: f.state.Tone, Lead: f.prefix + s.Kind.count(len(same)) + english.Form(len(same), f.singularSuffix, f.pluralSuffix) + ".",
 		Text: causeFor(same[0]) + " " + e.GetAdvice(), Command: e.GetCommand(),
 	}
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key

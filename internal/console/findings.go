@@ -10,9 +10,10 @@ import (
 type finding struct {
 	name  string
 	state mark
-	// These are the parts of a sentence about keys with this status. For a single key, the sentence is f.before + key +
-	// f.one, as in "orders is not served". For several, it is f.before + count + f.many, as in "3 groups are not served".
-	before, one, many string
+	// A sentence about keys with this status consists of the prefix, the key or the number of keys, and one of the
+	// suffixes. Examples are "The coordinator of " + "orders" + " is still loading", and "" + "3 groups" + " are not
+	// served".
+	prefix, singularSuffix, pluralSuffix string
 }
 
 const (

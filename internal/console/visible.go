@@ -9,15 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// exactText is a string that [visible] leaves unchanged. Form fields use it, because the browser sends their values back,
-// so they must keep their invisible characters.
+// exactText is a string that [labelInvisibleChars] leaves unchanged. Form fields use it, because the browser sends their
+// values back, so they must keep their invisible characters.
 type exactText string
 
 func exact(text string) exactText { return exactText(text) }
 
-// visible replaces each invisible character in a value with its label, such as [U+202E]. It leaves an exactText or a
-// template.HTML value unchanged.
-func visible(value any) any {
+// labelInvisibleChars replaces each invisible character in a value with its label, such as [U+202E]. It leaves an
+// exactText or a template.HTML value unchanged.
+func labelInvisibleChars(value any) any {
 	switch value.(type) {
 	case exactText, template.HTML:
 		return value
@@ -29,9 +29,10 @@ func visible(value any) any {
 	return wholeName(text).String()
 }
 
-// addVisible appends "| visible" to every template action that writes a value, so that no template can forget it.
-// html/template later appends its own escaping functions in the same way, so they run after visible.
-func addVisible(list *parse.ListNode) {
+// appendVisibleCall appends "| visible" to every template action that writes a value, so that no template can forget it.
+// "visible" is the templates' name for [labelInvisibleChars]. html/template later appends its own escaping functions in
+// the same way, so a value is labeled first and escaped afterwards.
+func appendVisibleCall(list *parse.ListNode) {
 	if list == nil {
 		return
 	}
@@ -52,7 +53,7 @@ func addVisible(list *parse.ListNode) {
 			branch = node.BranchNode
 		}
 
-		addVisible(branch.List)
-		addVisible(branch.ElseList)
+		appendVisibleCall(branch.List)
+		appendVisibleCall(branch.ElseList)
 	}
 }
