@@ -26,17 +26,17 @@ func keepHeapRoom() (stop func()) {
 		return func() {}
 	}
 	debug.SetGCPercent(gcPercent(0))
-	c := &collections{}
+	c := &gcTuner{}
 	c.adjustAfterNextGC()
 	return func() { c.stopped.Store(true) }
 }
 
-// collections is a helper that adjusts the GC percentage after each garbage collection, on behalf of keepHeapRoom. It
-// detects the next collection by setting a finalizer on an unreachable object.
-type collections struct{ stopped atomic.Bool }
+// A gcTuner adjusts the GC percentage after each garbage collection (see keepHeapRoom). To learn when a collection has
+// run, it sets a finalizer on an unreachable object.
+type gcTuner struct{ stopped atomic.Bool }
 
-func (c *collections) adjustAfterNextGC() {
-	runtime.SetFinalizer(&struct{ *collections }{c}, func(*struct{ *collections }) {
+func (c *gcTuner) adjustAfterNextGC() {
+	runtime.SetFinalizer(&struct{ *gcTuner }{c}, func(*struct{ *gcTuner }) {
 		if !c.stopped.Load() {
 			c.adjust()
 			c.adjustAfterNextGC()
@@ -44,7 +44,7 @@ func (c *collections) adjustAfterNextGC() {
 	})
 }
 
-func (c *collections) adjust() {
+func (c *gcTuner) adjust() {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
 	if live[0].Value.Kind() == metrics.KindUint64 {
