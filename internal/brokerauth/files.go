@@ -24,12 +24,12 @@ type contents struct {
 	client *clientfile.File
 }
 
-// loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
-// reads the files again and returns the current value, or the last good value if the files have become unusable.
+// loadReloadable reads the files, and calls parseContents to build a value from them. It returns a function that reads
+// the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or certificate can also be written inline in the Kafka properties file. The function `parse` then finds that
-// value in contents.bySetting, as if it had a file of its own.
-func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
+// A secret or certificate can also be written inline in the Kafka properties file. Such inline text reaches parseContents
+// in contents.bySetting, just like the content of a separate file.
+func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parseContents func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
 	onDisk := slices.DeleteFunc(slices.Clone(files), inClient)
@@ -56,7 +56,7 @@ func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slo
 				found.bySetting[file.Setting] = []byte(found.client.Text(file.Setting))
 			}
 		}
-		return parse(found)
+		return parseContents(found)
 	})
 	if err != nil {
 		return nil, err
