@@ -27,9 +27,9 @@ const (
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// replicaAfter takes the place of nextKDCAfter while we wait for a primary KDC. A primary gets more time, because it may
-	// be in a distant data center.
-	replicaAfter = time.Second
+	// primaryKDCHeadStart is how long a primary KDC may be silent before the next KDC gets the request too. It is longer
+	// than nextKDCAfter, because a primary may be in a distant data center.
+	primaryKDCHeadStart = time.Second
 	// maxReply limits a KDC's reply over TCP, in bytes. Even the ticket of an account in many Active Directory groups
 	// is far smaller.
 	maxReply = 1 << 20
@@ -153,7 +153,7 @@ func (l *kdcList) nextTurn(addr string, nextAfter time.Duration) <-chan time.Tim
 	case nextAfter == oneAtATime:
 		return nil
 	case l.isPrimary(addr):
-		return time.After(max(nextAfter, replicaAfter))
+		return time.After(max(nextAfter, primaryKDCHeadStart))
 	default:
 		return time.After(nextAfter)
 	}
