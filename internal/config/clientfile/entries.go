@@ -92,16 +92,16 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a client config that holds a secret or a certificate itself, instead of a file name.
-// The coordsvc setting gets the path of the properties file, and [File.Text] returns the actual value.
-func (t *translator) setInline(path string, names ...string) bool {
+// setInline is like setValue, but for a client config whose value is the text of a secret or a certificate, not a file
+// name. The setting at settingPath gets the path of the properties file, and [File.Text] returns the text.
+func (t *translator) setInline(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
-		t.file.texts[path] = e.value
+		t.file.texts[settingPath] = e.value
 
 		// A setting such as kafka.sasl.password-file must name the file that holds the secret. Here that is the properties
 		// file, from which coordsvc can later reload the secret (see [File.Text]).
-		t.set(path, t.path, e)
+		t.set(settingPath, t.path, e)
 	}
 	return ok
 }
@@ -111,14 +111,15 @@ func (t *translator) setInline(path string, names ...string) bool {
 func (t *translator) setLocation(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
-		t.set(path, absolute(e.value), e)
+		t.set(path, absolutePath(e.value), e)
 	}
 	return ok
 }
 
-// absolute makes a path absolute, so that errors show where the file was expected. If the path may really be a secret that
-// was given by mistake, absolute returns it unchanged, so that it can still be recognized and redacted (see redact.Join).
-func absolute(path string) string {
+// absolutePath makes a path absolute, so that errors show where the file was expected. A path that may be a secret,
+// pasted by mistake, is returned unchanged. With a directory in front, the secret might escape redaction (see
+// redact.Join).
+func absolutePath(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)
 	}
@@ -129,7 +130,7 @@ func absolute(path string) string {
 // gets only a warning, so that the rest of the properties file still loads. A file that is too large is recorded as a
 // mistake.
 func (t *translator) readOptionalFile(e entry) ([]byte, bool) {
-	path := absolute(e.value)
+	path := absolutePath(e.value)
 	content, err := reload.Read(path)
 	switch {
 	case errors.Is(err, reload.ErrTooLarge):

@@ -15,7 +15,7 @@ const clientBlock = "KafkaClient"
 // ReadJAAS translates the Kerberos login in a JAAS file to coordsvc's settings. It reads the Krb5LoginModule in the
 // file's KafkaClient block. The second result lists the mistakes in the file.
 func ReadJAAS(content []byte) (*File, []*Error) {
-	text, err := decode(content)
+	text, err := decodeText(content)
 	if err != nil {
 		return nil, decodeMistakes(err)
 	}
@@ -38,7 +38,7 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 	switch {
 	case !isKerberos(modules[chosen]):
 		t.fail(module, "the login module %s is not supported in a JAAS file, which is only for Kerberos; put it into %s of kafka.properties-file",
-			shown(modules[chosen].class), jaasConfig)
+			valueOrStandIn(modules[chosen].class), jaasConfig)
 	case slices.ContainsFunc(modules[chosen+1:], isKerberos):
 		t.fail(module, "it has more than one Krb5LoginModule; keep one of them")
 	default:

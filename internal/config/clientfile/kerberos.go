@@ -111,18 +111,19 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile copies the location of a keytab or a ticket cache from an entry to the setting at path. Unlike setLocation,
-// it understands prefixes such as "FILE:" (see [KerberosPath]). It returns false if no entry has one of the given names.
-func (t *translator) kerberosFile(path string, names ...string) bool {
+// kerberosFile is like setLocation, but for the location of a keytab or a ticket cache, which may have a prefix such as
+// "FILE:" (see [KerberosPath]). It copies the location to the setting at settingPath, and reports whether it found a
+// client config with one of the given names.
+func (t *translator) kerberosFile(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {
 		return false
 	}
 	file, isFile := KerberosPath(e.value)
 	if isFile {
-		file = absolute(file)
+		file = absolutePath(file)
 	}
-	t.set(path, file, e)
+	t.set(settingPath, file, e)
 	return true
 }
 

@@ -35,7 +35,7 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 // value literally if the property is specific to librdkafka, such as sasl.password, or if the whole file was written for
 // librdkafka (see isLibrdkafka).
 func parse(content []byte) (map[string]entry, error) {
-	text, err := decode(content)
+	text, err := decodeText(content)
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +72,9 @@ func parse(content []byte) (map[string]entry, error) {
 	return entries, nil
 }
 
-// decode returns the text of a file. If the file is neither UTF-8 nor UTF-16, it is read as ISO 8859-1, which is Java's
-// encoding for properties files.
-func decode(content []byte) (string, error) {
+// decodeText returns the text of a file. If the file is neither UTF-8 nor UTF-16, it is read as ISO 8859-1, which is
+// Java's encoding for properties files.
+func decodeText(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
 	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {
 		return text, err

@@ -34,7 +34,7 @@ func (t *translator) token() {
 	if unsigned := t.withPrefix(option("unsecuredLogin")); unsigned != nil {
 		t.fail(t.entries[jaasConfig], "tokens without a signature (%s) are not supported", strings.TrimPrefix(nameWithoutSecret(entry{key: unsigned[0]}), optionPrefix))
 	}
-	if !t.secret(tokenFile, "oauth.access.token") {
+	if !t.setStrimziToken(tokenFile, "oauth.access.token") {
 		t.tokenEndpoint()
 	}
 	t.extensions()
@@ -62,12 +62,12 @@ func (t *translator) tokenEndpoint() {
 	// The cases below are OAuth grant types, in the order in which Strimzi's library tries them.
 	username, password := option("oauth.password.grant.username"), option("oauth.password.grant.password")
 	switch {
-	case t.secret(oauth+"refresh-token-file", "oauth.refresh.token"):
+	case t.setStrimziToken(oauth+"refresh-token-file", "oauth.refresh.token"):
 	case t.has(username) && t.has(password):
 		t.setValue(oauth+"username", username)
 		t.setInline(oauth+"password-file", password)
 	case !hasSecret:
-		t.secret(oauth+"client-assertion-file", "oauth.client.assertion")
+		t.setStrimziToken(oauth+"client-assertion-file", "oauth.client.assertion")
 	}
 }
 
@@ -80,17 +80,17 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret translates a Strimzi token option into a coordsvc setting, and reports whether it found a token.
-// The token can be inline, as in oauth.access.token, or in a separate file, as in
-// oauth.access.token.location. A readable file takes precedence.
-func (t *translator) secret(path, name string) bool {
-	if e, ok := t.find(option(name + ".location")); ok {
+// setStrimziToken translates the Strimzi option optionName into the setting at settingPath, and reports whether it found
+// a token. The token can be inline, as in oauth.access.token, or in a separate file, as in oauth.access.token.location.
+// The inline token is used only if no file is named or the file can't be read.
+func (t *translator) setStrimziToken(settingPath, optionName string) bool {
+	if e, ok := t.find(option(optionName + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {
-			t.set(path, absolute(e.value), e)
+			t.set(settingPath, absolutePath(e.value), e)
 			return true
 		}
 	}
-	return t.setInline(path, option(name))
+	return t.setInline(settingPath, option(optionName))
 }
 
 // endpointCAs translates the CA certificates that verify the token endpoint.

@@ -90,7 +90,7 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 	}
 	get := providers[strings.TrimPrefix(class.value, providerPackage)]
 	if get == nil {
-		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", shown(class.value))
+		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", valueOrStandIn(class.value))
 		return "", false
 	}
 

@@ -86,8 +86,8 @@ func Read(path string, content []byte, variables ...Variable) (*File, []*Error) 
 	return &t.file, t.mistakes
 }
 
-// decodeMistakes converts an error from the function decode to a list with one mistake. Such an error means that the file
-// is not readable text.
+// decodeMistakes returns decodeText's error as a list with one mistake. Such an error means that the file is not readable
+// text.
 func decodeMistakes(err error) []*Error {
 	var line *textfile.LineError
 	if errors.As(err, &line) {

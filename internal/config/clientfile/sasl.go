@@ -63,7 +63,7 @@ func (t *translator) password() {
 		loginClass, loginHandler, clientHandler)
 	username, password := []string{"sasl.username"}, []string{"sasl.password"}
 	if t.jaas(securityPackage+"plain.PlainLoginModule", securityPackage+"scram.ScramLoginModule") {
-		username, password = t.orSame(option("username"), "sasl.username"), t.orSame(option("password"), "sasl.password")
+		username, password = t.credentialConfigNames(option("username"), "sasl.username"), t.credentialConfigNames(option("password"), "sasl.password")
 	}
 	if e := t.entries[option("tokenauth")]; strings.EqualFold(e.value, "true") {
 		t.fail(t.entries[jaasConfig], "delegation tokens (tokenauth) are not supported; log in as a user")
@@ -72,18 +72,18 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names under which to look for a user name or password. A file can give that value twice, for
-// Java in sasl.jaas.config (the first argument) and for librdkafka (the second). The Java config wins.
-func (t *translator) orSame(first, second string) []string {
-	if t.entries[first].value == t.entries[second].value {
-		// The librdkafka config only repeats the Java config. Return its name too, so that it counts as used and the user
-		// isn't warned that coordsvc ignores it.
-		return []string{first, second}
+// credentialConfigNames returns the config names under which to look for a user name or password. A file can give that
+// value twice: as javaName, an option in sasl.jaas.config, and as librdkafkaName. If the values differ, javaName wins.
+func (t *translator) credentialConfigNames(javaName, librdkafkaName string) []string {
+	if t.entries[javaName].value == t.entries[librdkafkaName].value {
+		// Both names have the same value. Return librdkafkaName too, so that it counts as used and the user isn't warned
+		// that coordsvc ignores it.
+		return []string{javaName, librdkafkaName}
 	}
 
-	// Use only the Java config, even if it is not set. Falling back on the librdkafka config could pair a Java user name
-	// with a librdkafka password, or the other way around.
-	return []string{first}
+	// The values differ. Don't fall back on librdkafkaName, even if javaName has no value. That could pair a Java user
+	// name with a librdkafka password, or the other way around.
+	return []string{javaName}
 }
 
 // jaas parses sasl.jaas.config, adds the options of its login module to t.entries, and reports whether the file has that
@@ -127,7 +127,7 @@ func (t *translator) refuseClasses(allowedClasses []string, configNames ...strin
 	for _, name := range configNames {
 		// Compare only the end of the class name, because some programs shade the Kafka client into their own package.
 		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowedClasses) {
-			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
+			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", valueOrStandIn(e.value))
 		}
 	}
 }

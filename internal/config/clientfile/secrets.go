@@ -30,10 +30,10 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// shown keeps secrets out of error messages that quote a rejected value. It returns the value only if that is a single
-// word or a class name, and doesn't look like a generated password. Otherwise it returns a stand-in, so that "the class X
-// is not supported" becomes "the class in the file is not supported" instead.
-func shown(value string) string {
+// valueOrStandIn returns a rejected value for an error message, or the stand-in "in the file" if the value may be a
+// secret. The message then reads "the class in the file is not supported". A value is safe to show only if it is a single
+// word or a class name, and doesn't look like a generated password.
+func valueOrStandIn(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
 	}
@@ -43,7 +43,7 @@ func shown(value string) string {
 // quoted returns a rejected value in quotes, to begin a message such as `"X" is not supported`. If the value may be a
 // secret, it returns the words "the value" instead.
 func quoted(value string) string {
-	if shown(value) != value {
+	if valueOrStandIn(value) != value {
 		return "the value"
 	}
 	return strconv.Quote(value)

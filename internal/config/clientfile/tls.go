@@ -41,7 +41,7 @@ func (t *translator) tls(protocol entry) {
 // the system's CAs.
 func (t *translator) caLocation(path string, names ...string) {
 	if e, ok := t.find(names...); ok && e.value != "probe" {
-		t.set(path, absolute(e.value), e)
+		t.set(path, absolutePath(e.value), e)
 	}
 }
 
@@ -107,17 +107,17 @@ func (t *translator) revocations() {
 		return
 	}
 	if _, err := pemfile.ReadCRLs(content); err != nil {
-		t.warn(e, "coordsvc ignores it: %s: %s", absolute(e.value), err)
+		t.warn(e, "coordsvc ignores it: %s: %s", absolutePath(e.value), err)
 		return
 	}
-	t.set("kafka.tls.crl-file", absolute(e.value), e)
+	t.set("kafka.tls.crl-file", absolutePath(e.value), e)
 }
 
 // certificate translates the client certificate and its key.
 func (t *translator) certificate() {
 	if store, ok := t.find("ssl.keystore.location"); ok { // a keystore holds both the certificate and the key
-		t.set(certFile, absolute(store.value), store)
-		t.set(keyFile, absolute(store.value), store)
+		t.set(certFile, absolutePath(store.value), store)
+		t.set(keyFile, absolutePath(store.value), store)
 		return
 	}
 	if !t.setInline(certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem") {
