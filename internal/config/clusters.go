@@ -17,7 +17,7 @@ import (
 // This file reads the clusters section of the settings file, which defines additional, named Kafka clusters. A named
 // cluster accepts the same settings as the kafka section, and inherits from that section the values that it doesn't set.
 // It never inherits kafka.brokers. Setting one value can also keep related values from being inherited. For example, a
-// cluster with its own user name doesn't inherit the password (see [replaces]).
+// cluster with its own user name doesn't inherit the password (see [displacedSettings]).
 
 const (
 	clustersSection = "clusters"
@@ -150,10 +150,10 @@ var kafkaPaths = func() *regexp.Regexp {
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces maps a setting to the shared settings that a named cluster stops inheriting when it has its own value for that
-// setting. For example, a cluster with its own user name doesn't inherit the password in the kafka section, which may
-// belong to another user.
-var replaces = map[string][]string{
+// displacedSettings limits what a named cluster inherits from the shared kafka section. If the cluster has its own value
+// for a key of this map, it doesn't inherit the settings listed under that key. For example, a cluster with its own user
+// name doesn't inherit the shared password, which may belong to another user.
+var displacedSettings = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
 	"kafka.sasl.password":                 {"kafka.sasl.password-file"},
 	"kafka.sasl.password-file":            {"kafka.sasl.password"},
@@ -208,7 +208,7 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	}
 
 	cluster.mustReset(brokersSetting)
-	for path, others := range replaces {
+	for path, others := range displacedSettings {
 		if cluster.own[path] != nil {
 			cluster.mustReset(others...)
 		}

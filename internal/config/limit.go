@@ -23,8 +23,8 @@ type Limit struct {
 	// Syntax describes the form of the value, for example host:port.
 	Syntax string
 
-	// words maps each synonym, in lower case, to the value in OneOf that it stands for.
-	words map[string]string
+	// synonyms maps each synonym, in lower case, to the value in OneOf that it stands for.
+	synonyms map[string]string
 	// separators holds extra characters that separate the entries of a list setting, even inside one item of a YAML list. In
 	// a plain string, commas and line breaks separate entries too.
 	separators string
@@ -36,7 +36,7 @@ type Limit struct {
 
 // spelled normalizes a text value or a list entry. For example, it turns scram_sha_512 into SCRAM-SHA-512.
 func (l Limit) spelled(text string) string {
-	switch word, ok := l.words[strings.ToLower(spelling.Plain(text))]; {
+	switch word, ok := l.synonyms[strings.ToLower(spelling.Plain(text))]; {
 	case ok:
 		return word
 	case l.OneOf != nil:
@@ -132,10 +132,10 @@ func oneOf(values ...string) Limit {
 	}
 }
 
-// or returns a copy of the limit that also accepts synonyms. words maps each synonym, in lower case, to the allowed value
-// that it stands for.
-func (l Limit) or(words map[string]string) Limit {
-	l.words = words
+// withSynonyms returns a copy of the limit that also accepts the given synonyms. Each key of the map is a synonym in
+// lower case, and its value is the allowed value that the synonym stands for.
+func (l Limit) withSynonyms(synonyms map[string]string) Limit {
+	l.synonyms = synonyms
 	return l
 }
 

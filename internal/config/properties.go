@@ -114,7 +114,7 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	// Kerberos settings. kerberosPrincipal is deliberately missing from this list. A user who gives only a principal should
 	// still log in with the file's keytab, not with the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
-		for _, path := range replaces[stronger] {
+		for _, path := range displacedSettings[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
 		}
 	}

@@ -163,13 +163,13 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 	}
 }
 
-// requireOneOf reports a mistake unless exactly one of the settings at pathA and pathB is set. If neither is, it blames
-// the setting at path, with the message "<subject> needs <pathA> or <pathB>".
-func (l *Loaded) requireOneOf(broken brokenRule, path, subject, pathA, pathB string) {
+// requireOneOf reports a mistake unless exactly one of the settings at pathA and pathB is set. If neither is, it reports
+// "<subject> needs <pathA> or <pathB>" as a mistake in the setting at blamedPath.
+func (l *Loaded) requireOneOf(broken brokenRule, blamedPath, subject, pathA, pathB string) {
 	switch one, other := l.isNonDefault(pathA), l.isNonDefault(pathB); {
 	case one && other:
 		broken(pathB, "%s is also set (%s); set only one of them", pathA, l.origins[pathA])
 	case !one && !other:
-		broken(path, "%s needs %s or %s", subject, pathA, pathB)
+		broken(blamedPath, "%s needs %s or %s", subject, pathA, pathB)
 	}
 }

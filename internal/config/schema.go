@@ -145,7 +145,7 @@ func (s *Setting) schema() object {
 		types = []string{"string", "integer", "null"} // a port without a host may be written as a number
 	}
 	if s.Limit.OneOf != nil {
-		types = s.Limit.choices(o, types)
+		types = s.Limit.addAllowedValues(o, types)
 	}
 
 	if _, shared := forms()[s.Type()]; shared {
@@ -157,17 +157,17 @@ func (s *Setting) schema() object {
 	return o
 }
 
-// choices adds a setting's allowed values (l.OneOf) to the JSON schema o, in two forms. An enum lets editors suggest the
-// values. A pattern accepts the values and their synonyms (l.words) in any letter case. choices returns the JSON types
-// that the setting may have.
-func (l Limit) choices(o object, types []string) []string {
+// addAllowedValues adds a setting's allowed values (l.OneOf) to the JSON schema o, in two forms: an enum, which text
+// editors use for suggestions, and a pattern, which accepts the values and l.synonyms in any letter case. It returns the
+// JSON types that the setting may have, which include boolean if "false" is a synonym.
+func (l Limit) addAllowedValues(o object, types []string) []string {
 	values := make([]any, 0, len(l.OneOf)+1)
 	for _, v := range l.OneOf {
 		values = append(values, v)
 	}
-	words := append(slices.Clone(l.OneOf), slices.Sorted(maps.Keys(l.words))...)
+	words := append(slices.Clone(l.OneOf), slices.Sorted(maps.Keys(l.synonyms))...)
 	spellings := []any{object{"enum": append(values, nil)}, object{"type": "string", "pattern": "^(" + anyCase(words...) + ")$"}}
-	if _, ok := l.words["false"]; ok { // Helm reads YAML 1.1, in which off is the boolean false
+	if _, ok := l.synonyms["false"]; ok { // Helm reads YAML 1.1, in which off is the boolean false
 		types = []string{"string", "boolean", "null"}
 		spellings = append(spellings, object{"type": "boolean"})
 	}

@@ -1,12 +1,11 @@
 package config
 
-// A need says that one setting requires another, as tls.enabled requires tls.cert-file. The field `given` is true if the
-// setting is in use, and `missing` is true if its requirement isn't met. If both are true, checkSecurity reports `reason`
-// as an error.
-type need struct {
+// A settingDependency says that one setting requires another, as tls.enabled requires tls.cert-file. If the setting is in
+// use (isInUse) but its requirement isn't met (isUnmet), checkSecurity reports an error with the given reason.
+type settingDependency struct {
 	setting string
-	given   bool
-	missing bool
+	isInUse bool
+	isUnmet bool
 	reason  string
 }
 
@@ -19,7 +18,7 @@ func (l *Loaded) checkSecurity() []error {
 	noCaller := !require && auth.TokenFile == "" && auth.OIDC.Issuer == ""
 
 	var mistakes []error
-	for _, n := range []need{
+	for _, n := range []settingDependency{
 		{"tls.enabled", tls.Enabled, tls.CertFile == "", "needs the certificate: set tls.cert-file"},
 		{"tls.enabled", tls.Enabled, tls.KeyFile == "", "needs the key of the certificate: set tls.key-file"},
 		{"tls.cert-file", tls.CertFile != "", tlsOff, "is set, but tls.enabled is false: set tls.enabled to true, or remove this setting"},
@@ -35,7 +34,7 @@ func (l *Loaded) checkSecurity() []error {
 		{"auth.policy-file", auth.PolicyFile != "", noCaller,
 			"is set, but callers are not authenticated: set auth.token-file, auth.oidc.issuer or tls.client-auth too"},
 	} {
-		if n.given && n.missing {
+		if n.isInUse && n.isUnmet {
 			mistakes = append(mistakes, &Error{Setting: n.setting, Origin: l.origins[n.setting], Reason: n.reason})
 		}
 	}

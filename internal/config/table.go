@@ -630,7 +630,7 @@ var table = []*Setting{
 		Doc:     "Require a certificate from each client (require), or do not ask for one (off).",
 		// "none" and "required" are the spellings of Kafka's ssl.client.auth. Booleans are accepted because YAML 1.1 turns an
 		// unquoted "off" into false.
-		Limit: oneOf("off", "require").or(map[string]string{"none": "off", "false": "off", "required": "require", "true": "require"}),
+		Limit: oneOf("off", "require").withSynonyms(map[string]string{"none": "off", "false": "off", "required": "require", "true": "require"}),
 		field: func(s *Settings) any { return &s.TLS.ClientAuth },
 	},
 	{
@@ -731,7 +731,7 @@ var table = []*Setting{
 		Path:    "log.level",
 		Default: "info",
 		Doc:     "Lowest level to log. Keys are logged only at the debug level.",
-		Limit:   oneOf("debug", "info", "warn", "error").or(map[string]string{"warning": "warn"}),
+		Limit:   oneOf("debug", "info", "warn", "error").withSynonyms(map[string]string{"warning": "warn"}),
 		field:   func(s *Settings) any { return &s.Log.Level },
 	},
 	{
