@@ -70,15 +70,15 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	return nil, &SyntaxError{at, "not valid YAML: " + explainLine(text, at, withoutQuotedText(syntax.GetMessage()))}
 }
 
-// explainLine returns the reason to show for a syntax error. The argument at is the error's line number, and message is
-// the parser's own explanation. If the line is indented with a tab or contains a no-break space, explainLine says that
-// instead, because both look like spaces.
-func explainLine(text string, at int, message string) string {
+// explainLine returns the reason to show for a syntax error at lineNumber. Normally that is message, the parser's own
+// explanation. But if the line is indented with a tab or contains a no-break space, the reason names that character,
+// because both look like spaces.
+func explainLine(text string, lineNumber int, message string) string {
 	lines := strings.Split(text, "\n")
-	if at < 1 || at > len(lines) {
+	if lineNumber < 1 || lineNumber > len(lines) {
 		return message
 	}
-	line := lines[at-1]
+	line := lines[lineNumber-1]
 	switch {
 	case strings.Contains(line[:len(line)-len(strings.TrimLeft(line, " \t"))], "\t"):
 		return "the line begins with a tab; indent with spaces"
