@@ -89,15 +89,15 @@ func (ch scrape) counter(d *prometheus.Desc, value int64, labels ...string) {
 // Collect implements prometheus.Collector.
 func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	ch := scrape(metrics)
-	ch.pool(c.Pool())
-	ch.brokers(c.Brokers())
+	ch.collectPool(c.Pool())
+	ch.collectBrokers(c.Brokers())
 	if c.KeyPartitions != nil {
 		for _, k := range c.KeyPartitions() {
-			ch.partitions(&k)
+			ch.collectPartitions(&k)
 		}
 	}
 	if c.Health != nil {
-		ch.health(c.Health())
+		ch.collectHealth(c.Health())
 	}
 	if c.Problems != nil {
 		isMixed := func(p pool.AddressProblem) bool { return p.Kind == pool.MixedClusters }
@@ -110,7 +110,7 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	ch.gauge(batches, f.Batches)
 }
 
-func (ch scrape) pool(s pool.Stats) {
+func (ch scrape) collectPool(s pool.Stats) {
 	ch.gauge(poolConnections, s.InUse, "in_use")
 	ch.gauge(poolConnections, s.Idle, "idle")
 	ch.gauge(poolConnections, s.Dialing, "dialing")
@@ -133,9 +133,10 @@ func (ch scrape) pool(s pool.Stats) {
 	}
 }
 
-// brokers reports the connections and the reachability of each broker, added up by node id. While a broker is changing
-// its address, two endpoints can have the same id, and a duplicate series would make Prometheus reject the scrape.
-func (ch scrape) brokers(all []pool.BrokerStatus) {
+// collectBrokers reports the connections and the reachability of each broker. While a broker is changing its address, two
+// endpoints can have the same node id. Their values are added up, because a duplicate series would make Prometheus reject
+// the scrape.
+func (ch scrape) collectBrokers(all []pool.BrokerStatus) {
 	type sum struct{ inUse, idle, reachable int }
 	slices.SortFunc(all, func(a, b pool.BrokerStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	sums := make(map[string]sum)
