@@ -30,7 +30,8 @@
 //     get the same result, and results don't change after the call returns.
 //   - A returned coordinator was the leader of the key's partition at some moment during the call.
 //   - Brokers encode the request and the key in each result's host name or error message. That request was written
-//     after the call started, was for this key (see world.mark for exceptions), and got the right correlation ID back.
+//     after the call started, was for this key (see world.keyFingerprint for exceptions), and got the right
+//     correlation ID back.
 //   - A lookup fails before its deadline only if a retry can't help: either a broker rejected the key, or no healthy
 //     bootstrap broker supports the lookup.
 //   - A lookup succeeds if a bootstrap broker that supports its key type was healthy for plan.recovery before the

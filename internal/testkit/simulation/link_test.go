@@ -18,15 +18,14 @@ import (
 //   - 15 dials for each connection that the pool may open, because the pool can open several at once. The backoff (at
 //     least 80, 160, 320 and 640 ms) leaves time for 5 attempts in a second. Each attempt may need 3 dials to negotiate
 //     API versions.
-//   - The dials that replace closed lookup connections. The parameter named lost says how many were closed in the last
-//     second.
+//   - The dials that replace closed lookup connections. lostConnections is how many were closed in the last second.
 //   - 15 more dials, to replace connections that fail during metadata refreshes and pings.
-func (p *plan) dialsInASecond(addr string, lost int) int {
+func (p *plan) dialsInASecond(addr string, lostConnections int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {
 		each = 3
 	}
-	return 5*3*p.pool.MaxConnectionsPerBroker + each*lost + 15
+	return 5*3*p.pool.MaxConnectionsPerBroker + each*lostConnections + 15
 }
 
 // connectionsAtOnce returns how many connections to addr may be open at the given time.

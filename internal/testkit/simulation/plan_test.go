@@ -25,10 +25,10 @@ type plan struct {
 	advertised advertised
 	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
 	malformed  bool          // calls may have malformed keys, which fail the whole request
-	// At the time addedAt, Metadata starts to list extra partitions for each topic, and the field added says how many. No
-	// key maps to the extra partitions, because a real broker keeps using the old partition count until it restarts.
-	added   int
-	addedAt time.Duration
+	// extraPartitions is how many more partitions Metadata lists for each topic, starting at the time extraPartitionsAt.
+	// No key maps to them, because a real broker keeps using the old partition count until it restarts.
+	extraPartitions   int
+	extraPartitionsAt time.Duration
 
 	pool   pool.Config
 	finder service.FinderConfig
@@ -121,10 +121,10 @@ const (
 	twice                       // answers twice
 	disconnects                 // resets all connections once, when the fault starts
 	dropsHandshake              // closes the connection when it receives ApiVersions (logged as "sullen")
-	faults
+	numFaults
 )
 
-var faultNames = [faults]string{"down", "unreachable", "paused", "slow", "silent", "wrong-id", "lossy", "chatty", "reordered", "nodeless",
+var faultNames = [numFaults]string{"down", "unreachable", "paused", "slow", "silent", "wrong-id", "lossy", "chatty", "reordered", "nodeless",
 	"unavailable", "cut-short", "shrunk", "garbage", "resets", "half-closed", "splits", "twice", "disconnects", "sullen"}
 
 // A callPlan describes one call to Find.
@@ -166,10 +166,10 @@ func (p *plan) authorizers(r *rand.Rand) {
 	}
 
 	// The Finder reuses one result for all keys that it believes to be in the same partition. Some runs mislead it on
-	// purpose: the brokers hash keys differently from Java, or Metadata lists extra partitions.
-	p.truth.java = odds(r, 0.8)
+	// purpose: the brokers don't use Apache Kafka's hash, or Metadata lists extra partitions.
+	p.truth.usesKafkaHash = odds(r, 0.8)
 	if odds(r, 0.2) {
-		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)
+		p.extraPartitions, p.extraPartitionsAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)
 	}
 }
 
@@ -273,9 +273,9 @@ func (b *brokerPlan) drawFaults(r *rand.Rand, faultsEnd time.Duration, frequentF
 	if frequentFaults {
 		pause = 2 * time.Second
 	}
-	commonFault := fault(r.IntN(int(faults)))
+	commonFault := fault(r.IntN(int(numFaults)))
 	for at := between(r, 0, pause); at < faultsEnd; at += between(r, 0, pause) {
-		s := faultPeriod{fault: fault(r.IntN(int(faults))), odds: pick(r, 0.1, 0.5, 1)}
+		s := faultPeriod{fault: fault(r.IntN(int(numFaults))), odds: pick(r, 0.1, 0.5, 1)}
 		if odds(r, 0.3) {
 			s.fault = commonFault
 		}
@@ -413,7 +413,7 @@ func (p *plan) String() string {
 	for _, c := range p.calls {
 		keys += len(c.keys)
 	}
-	fmt.Fprintf(&b, "keys in partitions by Kafka's rule: %v; Metadata counts %d too many from %v on\n", p.truth.java, p.added, round(p.addedAt))
+	fmt.Fprintf(&b, "keys in partitions by Kafka's rule: %v; Metadata counts %d too many from %v on\n", p.truth.usesKafkaHash, p.extraPartitions, round(p.extraPartitionsAt))
 	fmt.Fprintf(&b, "leaders move %d times; %d calls with %d keys\n", moves, len(p.calls), keys)
 	return b.String()
 }

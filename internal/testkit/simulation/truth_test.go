@@ -12,8 +12,8 @@ import (
 // A truth is the history of partition leaders for the whole run, against which results are checked. As in Kafka, a key
 // belongs to a partition of its type's internal topic, and the partition's leader is the coordinator.
 type truth struct {
-	partitions map[kafkawire.KeyType][][]leaderTerm
-	java       bool // keys map to partitions with Apache Kafka's hash, rather than another vendor's
+	partitions    map[kafkawire.KeyType][][]leaderTerm
+	usesKafkaHash bool // keys map to partitions with Apache Kafka's hash, rather than another vendor's
 }
 
 // A leaderTerm is a period in which a partition has the same leader, or no leader. It lasts until the next term starts.
@@ -61,7 +61,7 @@ func (t truth) terms(keyType kafkawire.KeyType, key string) []leaderTerm {
 
 func (t truth) partition(keyType kafkawire.KeyType, key string) int {
 	n := len(t.partitions[keyType])
-	if !t.java {
+	if !t.usesKafkaHash {
 		return int(hash(keyType, key) >> 32 % uint64(n)) // the hash's lowest bit correlates with Java's hash, so use the high bits
 	}
 	var h int32 // Java's String.hashCode, for ASCII
