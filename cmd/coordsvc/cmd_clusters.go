@@ -47,7 +47,7 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	if t.isService() {
 		find = c.listFromService
 	}
-	list, wanted, err := find(inv, t)
+	list, chosenCount, err := find(inv, t)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (c *clustersCmd) Run(inv *invocation) error {
 		}
 	}
 
-	if err := reachableFailure(reachable, wanted); err != nil || problems == 0 {
+	if err := reachableFailure(reachable, chosenCount); err != nil || problems == 0 {
 		return err
 	}
 	return &failure{code: exitFailed}
@@ -107,9 +107,10 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters in the local settings. The flag --cluster can narrow the list to one cluster. A
-// cluster that fails with an error is left out of the list, but is still counted in the result "wanted".
-func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
+// listFromSettings lists the clusters in the local settings. The flag --cluster can narrow the list to one cluster. If a
+// cluster's settings are wrong, or querying it returns an error, the list leaves that cluster out, but chosenCount
+// includes it.
+func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, chosenCount int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err
 	}

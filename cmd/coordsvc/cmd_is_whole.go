@@ -33,7 +33,7 @@ Exit codes: 0 healthy; 1 not healthy, or coordsvc cannot tell; 2 wrong usage; 3 
 // Run checks whether the cluster is healthy. With --wait, it repeats the check until the cluster has been healthy for
 // the duration of --stable-for.
 func (c *isWholeCmd) Run(inv *invocation) error {
-	g, err := c.gate(inv.err)
+	g, err := c.newGate(inv.err)
 	if err != nil {
 		return err
 	}

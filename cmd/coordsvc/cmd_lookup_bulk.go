@@ -116,16 +116,16 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest batch size at which [bulkLookup.ask] retries failed keys. A large batch can time out even on a
-// healthy cluster, because brokers before Kafka 3.0 take only one key per request, or because a new cluster must first
-// create its internal topic.
-const manyKeys = 100
+// minBatchSizeForRetry is the smallest batch size at which [bulkLookup.ask] retries failed keys. A large batch can time
+// out even on a healthy cluster, because brokers before Kafka 3.0 take only one key per request, or because a new cluster
+// must first create its internal topic.
+const minBatchSizeForRetry = 100
 
-// ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,
-// as long as each retry makes progress. It doesn't retry if the user gave --timeout.
+// ask looks up one batch of keys. In a large batch (see minBatchSizeForRetry), it retries the keys that failed with a
+// retriable error, as long as each retry makes progress. It doesn't retry if the user gave --timeout.
 func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	response, err := b.call(ctx, part)
-	if err == nil && !b.strictTimeout && len(part) >= manyKeys {
+	if err == nil && !b.strictTimeout && len(part) >= minBatchSizeForRetry {
 		b.askAgain(ctx, part, response)
 	}
 	return response, err

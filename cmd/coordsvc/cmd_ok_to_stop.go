@@ -46,7 +46,7 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if len(c.Nodes)+len(c.Rack) == 0 {
 		return failf(exitUsage, "name a broker by its id or host, or give --rack (see coordsvc ok-to-stop --help)")
 	}
-	g, err := c.gate(inv.err)
+	g, err := c.newGate(inv.err)
 	if err != nil {
 		return err
 	}

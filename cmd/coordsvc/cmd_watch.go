@@ -76,7 +76,7 @@ func (c *watchCmd) Run(inv *invocation) error {
 		if err := w.run(ctx, c.UntilStable); !errors.Is(err, errInterrupted) {
 			return err
 		}
-		return w.outOfTime(c.UntilStable)
+		return w.resultWhenWaitEnds(c.UntilStable)
 	})
 }
 
@@ -151,9 +151,9 @@ func (w *watcher) run(ctx context.Context, stableFor time.Duration) error {
 	}
 }
 
-// outOfTime returns the command's result when --wait expires, or after Ctrl-C. The command succeeds only if the last call
-// found a coordinator for every key, and --until-stable was not given.
-func (w *watcher) outOfTime(stableFor time.Duration) error {
+// resultWhenWaitEnds returns the command's result when --wait expires, or after Ctrl-C. With --until-stable, that is
+// always a failure. Without it, the command succeeds if the last call found a coordinator for every key.
+func (w *watcher) resultWhenWaitEnds(stableFor time.Duration) error {
 	switch {
 	case !w.called:
 		return failf(exitUnreachable, "--wait ended before the first response")

@@ -40,9 +40,9 @@ const (
 	confirmFor = 10 * time.Second
 )
 
-// gate validates the flags, and returns a [gate] that is configured with --wait and --stable-for. Progress messages and
-// hints go to the given writer.
-func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
+// newGate validates the flags, and returns a [gate], which runs the check as --wait and --stable-for specify. Progress
+// messages and hints go to the given writer.
+func (f *gateFlags) newGate(progress io.Writer) (*gate, error) {
 	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
 	printBrokerHints(progress, f.IgnoreBroker)
 	if f.StableFor != nil {

@@ -320,14 +320,14 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 		}
 	}
 
-	_, reasons := q.decide(resp)
+	_, reasons := q.summarizeResponse(resp)
 	return append(texts, reasons...)
 }
 
 // decisionOf shortens a response to the form that the tests compare (see sceneRow.decision). For ListPartitions, it
 // appends ", serving not seen" if coordsvc could not check whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
-	decision, _ := q.decide(resp)
+	decision, _ := q.summarizeResponse(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)
 	if slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetKind() == "SERVING" }) {
 		decision += ", serving not seen"

@@ -269,7 +269,7 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	resp := q.response()
 	decision, reasons := s.callREST(t, q.route+query, resp), []string(nil)
 	if decision == "" {
-		decision, reasons = q.decide(resp)
+		decision, reasons = q.summarizeResponse(resp)
 	}
 	require.Equal(t, row.decision, decision, "the API")
 
@@ -293,7 +293,7 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	if row.exit <= exitFailed && words[0] != "watch" {
 		terminal = s.run(t, append(words, "-o", "json")...)
 		require.Equal(t, row.exit, terminal.code, "-o json: %v", terminal)
-		printed, _ := q.decide(unmarshal(t, terminal.out, q.response()))
+		printed, _ := q.summarizeResponse(unmarshal(t, terminal.out, q.response()))
 		require.Equal(t, row.decision, printed, "-o json")
 	}
 
@@ -341,27 +341,27 @@ type question struct {
 	route, screen string
 	parameter     string // the query parameter that takes the command's positional arguments
 	response      func() proto.Message
-	// decide returns a short form of the response (see sceneRow.decision), and the texts that the CLI and the console must
-	// show.
-	decide func(proto.Message) (string, []string)
+	// summarizeResponse returns a short form of the response (see sceneRow.decision), and the texts that the CLI and the
+	// console must show.
+	summarizeResponse func(proto.Message) (string, []string)
 }
 
 func newQuestion[T any, M interface {
 	*T
 	proto.Message
-}](route, screen, parameter string, decide func(M) (string, []string)) question {
-	return question{route, screen, parameter, func() proto.Message { return M(new(T)) }, func(m proto.Message) (string, []string) { return decide(m.(M)) }}
+}](route, screen, parameter string, summarizeResponse func(M) (string, []string)) question {
+	return question{route, screen, parameter, func() proto.Message { return M(new(T)) }, func(m proto.Message) (string, []string) { return summarizeResponse(m.(M)) }}
 }
 
 var questions = map[string]question{
-	"ok-to-stop": newQuestion("/v1/brokers:okToStop?", "ok-to-stop?", "nodeIds", decideStop),
-	"explain":    newQuestion("/v1/coordinators?explain=true&", "lookup?", "keys", decideKeys),
-	"lookup":     newQuestion("/v1/coordinators?", "lookup?", "keys", decideKeys),
-	"watch":      newQuestion("/v1/coordinators?readOnly=true&", "lookup?", "keys", decideKeys),
-	"partitions": newQuestion("/v1/partitions?", "brokers?", "", decidePartitions),
-	"is-whole":   newQuestion("/v1/cluster:isWhole?", "lookup?", "nodeIds", decideWhole),
-	"keys":       newQuestion("/v1/keys?", "keys?", "", decideList),
-	"brokers":    newQuestion("/v1/brokers?", "brokers?", "", decideBrokers),
+	"ok-to-stop": newQuestion("/v1/brokers:okToStop?", "ok-to-stop?", "nodeIds", summarizeOkToStop),
+	"explain":    newQuestion("/v1/coordinators?explain=true&", "lookup?", "keys", summarizeFindCoordinators),
+	"lookup":     newQuestion("/v1/coordinators?", "lookup?", "keys", summarizeFindCoordinators),
+	"watch":      newQuestion("/v1/coordinators?readOnly=true&", "lookup?", "keys", summarizeFindCoordinators),
+	"partitions": newQuestion("/v1/partitions?", "brokers?", "", summarizeListPartitions),
+	"is-whole":   newQuestion("/v1/cluster:isWhole?", "lookup?", "nodeIds", summarizeIsWhole),
+	"keys":       newQuestion("/v1/keys?", "keys?", "", summarizeListKeys),
+	"brokers":    newQuestion("/v1/brokers?", "brokers?", "", summarizeListBrokers),
 }
 
 // queryParameters maps CLI flags to the equivalent query parameters of the REST API and the console.
@@ -382,7 +382,7 @@ func (q question) query(args []string) url.Values {
 	return query
 }
 
-func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, _ []string) {
+func summarizeOkToStop(resp *coordsvcv1.OkToStopResponse) (decision string, _ []string) {
 	decision = resp.GetVerdict().String()
 	for _, reason := range resp.GetReasons() {
 		decision += " " + reason.GetName()
@@ -395,7 +395,7 @@ func summaryTexts(s *coordsvcv1.Summary) []string {
 	return append([]string{s.GetCause(), s.GetAction(), s.GetLastResort().GetAdvice()}, s.GetEffects()...)
 }
 
-func decideKeys(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ []string) {
+func summarizeFindCoordinators(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ []string) {
 	var results []string
 	for _, r := range resp.GetResults() {
 		results = append(results, cmp.Or(r.GetExplanation().GetFinding(), r.GetError().GetReason(), "found"))
@@ -403,8 +403,8 @@ func decideKeys(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ [
 	return strings.Join(results, " "), nil
 }
 
-// decidePartitions counts the partitions by their health.
-func decidePartitions(resp *coordsvcv1.ListPartitionsResponse) (decision string, _ []string) {
+// summarizeListPartitions counts the partitions by their health.
+func summarizeListPartitions(resp *coordsvcv1.ListPartitionsResponse) (decision string, _ []string) {
 	counts := map[string]int{}
 	for _, p := range resp.GetPartitions() {
 		counts[p.GetHealth()]++
@@ -415,7 +415,7 @@ func decidePartitions(resp *coordsvcv1.ListPartitionsResponse) (decision string,
 	return strings.TrimSpace(decision), nil
 }
 
-func decideWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string) {
+func summarizeIsWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string) {
 	decision = fmt.Sprintf("whole=%t waitingHelps=%t", resp.GetWhole(), resp.GetWaitingHelps())
 	for _, reason := range resp.GetReasons() {
 		decision += " " + reason.GetName()
@@ -423,11 +423,11 @@ func decideWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string)
 	return decision, summaryTexts(resp.GetSummary())
 }
 
-func decideList(resp *coordsvcv1.ListKeysResponse) (decision string, _ []string) {
+func summarizeListKeys(resp *coordsvcv1.ListKeysResponse) (decision string, _ []string) {
 	return fmt.Sprintf("%d keys, incomplete=%t", resp.GetTotalSize(), resp.GetIncomplete()), nil
 }
 
-func decideBrokers(resp *coordsvcv1.ListBrokersResponse) (decision string, messages []string) {
+func summarizeListBrokers(resp *coordsvcv1.ListBrokersResponse) (decision string, messages []string) {
 	for _, problem := range resp.GetProblems() {
 		decision += problem.GetKind()
 		messages = append(messages, problem.GetMessage())

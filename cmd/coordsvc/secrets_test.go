@@ -147,16 +147,16 @@ func damage(random *rand.Rand, text string) string {
 var (
 	// fileToken matches a setting name, a path or a value in a file.
 	fileToken = regexp.MustCompile(`[\w./-]+(:1\b)?`)
-	// freeText matches the text in front of a free-form value, such as a user name. coordsvc may print such a value, because
-	// it can't know that the value is a secret.
-	freeText = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
+	// freeValuePrefix matches the text in front of a free-form value, such as a user name. The test puts no secret in
+	// such a value. coordsvc couldn't recognize a secret there, and so is allowed to print the value.
+	freeValuePrefix = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
 )
 
 // misplaceSecret returns variants of the text that have the secret in a wrong place. In each variant, the secret either
 // replaces a setting name, a path or a value, or is inserted as a line of its own.
 func misplaceSecret(text, secret string) (texts []string) {
 	for _, at := range fileToken.FindAllStringIndex(text, -1) {
-		if !freeText.MatchString(text[:at[0]]) && !strings.HasPrefix(text[at[0]:], "https") {
+		if !freeValuePrefix.MatchString(text[:at[0]]) && !strings.HasPrefix(text[at[0]:], "https") {
 			texts = append(texts, text[:at[0]]+secret+text[at[1]:])
 		}
 	}

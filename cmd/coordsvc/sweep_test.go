@@ -24,9 +24,9 @@ var (
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
 )
 
-// runsPerService sets how often TestSweep tests a long-running service: once in this many runs. The other runs test a
-// single command, which is much faster.
-const runsPerService = 25
+// serviceRunEvery makes TestSweep test a long-running service in one out of this many runs. The other runs test a single
+// command, which is much faster.
+const serviceRunEvery = 25
 
 // A sweepRun records what coordsvc did under one injected [fault]: the results of the commands, and the requests that it
 // sent to Kafka while the fault was active.
@@ -122,7 +122,7 @@ func drawTargets() map[sweepTarget][]int {
 	draws := map[sweepTarget][]int{}
 	for n := range *sweepRuns {
 		target := sweepTarget{scene: names[random.IntN(len(names))]}
-		if n%runsPerService == 0 {
+		if n%serviceRunEvery == 0 {
 			target.age = ages[random.IntN(len(ages))]
 		} else {
 			commands := append(commandsIn(target.scene), okToStopCommandFor(target.scene), "is-whole --strict") // favor ok-to-stop and is-whole, which send the most requests

@@ -186,16 +186,17 @@ func (c *textCheck) checkPage(pages http.Handler, path string) {
 }
 
 var (
-	// rawText matches a control character that was printed without escaping. A table turns an unescaped tab into spaces, so
-	// the test data puts its tab between two tildes, and rawText also matches whitespace between tildes.
-	rawText   = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
-	fieldMark = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
+	// unescapedControlChar matches a control character that was printed without escaping. A tab needs a special case,
+	// because tables turn it into spaces. So the test data has a tilde on each side of the tab, and the pattern also
+	// matches whitespace between tildes.
+	unescapedControlChar = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
+	fieldMark            = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
 )
 
 func (c *textCheck) requireNoRawText(where, output string) {
 	for line := range strings.SplitSeq(strings.ReplaceAll(output, lineBreak, "~ ~"), "\n") {
 		if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r >= '~' }) { // a quick check first, because the regular expression is slow
-			require.False(c.t, rawText.MatchString(line), "%s: %q", where, line)
+			require.False(c.t, unescapedControlChar.MatchString(line), "%s: %q", where, line)
 		}
 	}
 }
