@@ -370,7 +370,7 @@ func testLifecycle(t *testing.T, r *release) {
 			return "", err
 		}
 		_, err = r.kubectl(ctx, "-n", r.namespace, "delete", "pod", installed[0].Metadata.Name)
-		watch.seen(ctx, len(installed)-1)
+		watch.awaitReadyAtMost(ctx, len(installed)-1)
 		fewest, _, watchErr := watch.stop()
 		if fewest != len(installed)-1 {
 			err = errors.Join(err, fmt.Errorf("one of %d Pods was deleted, but the lowest number of ready Pods was %d", len(installed), fewest))

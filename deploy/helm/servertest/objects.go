@@ -81,7 +81,7 @@ func (c *controlPlane) watchPods(ctx context.Context, namespace, labels string, 
 		return nil, fmt.Errorf("watch Pods: %w", err)
 	}
 	go w.follow(out, all)
-	if err := w.seen(ctx, all); err != nil {
+	if err := w.awaitReadyAtMost(ctx, all); err != nil {
 		w.stop()
 		return nil, err
 	}
@@ -120,14 +120,15 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen lets the watch catch up with Pod events, which arrive with a delay. It blocks until the watch has seen all Pods
-// ready, and the count of ready Pods has then reached the given number or lower. It gives up after 30 seconds.
-func (w *watch) seen(ctx context.Context, few int) error {
+// awaitReadyAtMost lets the watch catch up with Pod events, which arrive with a delay. It first waits until the watch has
+// seen all Pods ready. It then waits until the watch has seen a moment with at most maxReady ready Pods. It gives up
+// after 30 seconds in total.
+func (w *watch) awaitReadyAtMost(ctx context.Context, maxReady int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.fewest < 0 || w.fewest > few {
-			return fmt.Errorf("the watch has not seen %d ready Pods, but %v", few, w.pods)
+		if w.fewest < 0 || w.fewest > maxReady {
+			return fmt.Errorf("the watch has not seen %d ready Pods, but %v", maxReady, w.pods)
 		}
 		return nil
 	})
