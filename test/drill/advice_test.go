@@ -72,7 +72,7 @@ func (r *round) compareFirstStep(b diagnosis) {
 func (r *round) objectionTo(s step, b diagnosis) string {
 	switch s.remedy {
 	case startBrokers:
-		return r.whyNoBrokerCanStart(b) // compareDiagnosis checks that the brokers are really down
+		return r.objectionToStart(b) // compareDiagnosis checks that the brokers are really down
 	case restartBrokers:
 		return r.objectionToRestart(s.brokers, b)
 	case awaitStart:
@@ -95,9 +95,9 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	return ""
 }
 
-// whyNoBrokerCanStart checks coordsvc's advice to start a broker. It returns why the advice is wrong, for example because
-// the dedicated controller is down. It returns "" if the advice is acceptable.
-func (r *round) whyNoBrokerCanStart(b diagnosis) string {
+// objectionToStart returns why coordsvc's advice to start a broker is wrong, or "" if the advice is acceptable. For
+// example, no broker can start while the dedicated controller is down.
+func (r *round) objectionToStart(b diagnosis) string {
 	// Only some commands can notice that ZooKeeper is down. If the diagnosis doesn't mention ZooKeeper, assume that coordsvc
 	// hasn't noticed.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
@@ -112,7 +112,7 @@ func (r *round) whyNoBrokerCanStart(b diagnosis) string {
 }
 
 func (r *round) objectionToRestart(ids []int32, b diagnosis) string {
-	if objection := r.whyNoBrokerCanStart(b); objection != "" {
+	if objection := r.objectionToStart(b); objection != "" {
 		return objection
 	}
 	for _, id := range ids {

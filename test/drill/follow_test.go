@@ -11,12 +11,12 @@ import (
 
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill can carry out coordsvc's advice s. The advice must be a known remedy that changes
-// the cluster, and each injected fault must be simple enough to repair in one step.
-func (r *run) canFollow(s step) bool {
+// canFollow reports whether the drill can carry out advisedStep, which comes from coordsvc's advice. The step must be a
+// known remedy that changes the cluster, and each injected fault must be simple enough to repair in one step.
+func (r *run) canFollow(advisedStep step) bool {
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
-	changesCluster := !slices.Contains([]remedy{otherRemedy, checkZooKeeper, askLonger}, s.remedy)
+	changesCluster := !slices.Contains([]remedy{otherRemedy, checkZooKeeper, askLonger}, advisedStep.remedy)
 	return changesCluster && !hasOtherFault
 }
 

@@ -23,14 +23,14 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long ago the ISR shrank to just the leader, as seen from the given time. For example, if the
-// samples show only the leader from second 5 to second 10, the result for second 8 is 3 seconds.
-func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
-	// The ISR can grow again between two samples, so only a sample requested at or after the given time shows that it was
-	// still shrunk. Find the first such sample, and walk back from there to where the ISR shrank.
-	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
+// shrunkFor returns how long the leader had been alone in the ISR at queryTime. For example, if the samples show only the
+// leader from second 5 on, the result for second 8 is 3 seconds.
+func (h isrHistory) shrunkFor(queryTime time.Time) (age time.Duration) {
+	// The ISR can grow again between two samples, so a sample requested before queryTime says nothing about the ISR at
+	// queryTime. Find the first sample requested at or after queryTime, and walk back from there to where the ISR shrank.
+	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(queryTime) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
-		age = max(age, at.Sub(h[i].received))
+		age = max(age, queryTime.Sub(h[i].received))
 	}
 	return age
 }

@@ -25,17 +25,17 @@ type isrWatch struct {
 	samples isrHistory
 }
 
-// watchISR starts to watch the ISR of a partition that has a replica on follower. The ISR counts as shrunk only if the
-// other two brokers both report that. This way, coordsvc isn't blamed for the time that a change takes to reach every
+// watchISR starts to watch the ISR of a partition that has a replica on followerBroker. The ISR counts as shrunk only if
+// the other two brokers both report that. This way, coordsvc isn't blamed for the time that a change takes to reach every
 // broker. The caller must call the watch's stop function.
-func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
-	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == follower.Addr() })
+func (r *run) watchISR(followerBroker *kafkatest.Broker) (*isrWatch, error) {
+	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == followerBroker.Addr() })
 	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())
 	if err != nil {
 		return nil, err
 	}
 
-	p, leader := r.followedBy(follower)
+	p, leader := r.followedBy(followerBroker)
 	w := &isrWatch{client: client, partition: p, leader: leader.ID}
 	stopSampling := every(sampleInterval, func() { w.sample(r.ctx) })
 	w.stop = func() {

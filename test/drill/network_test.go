@@ -200,21 +200,23 @@ func (n *network) isLost(l *link) bool {
 	return l.lost
 }
 
-// dropData makes the open connections that match silently drop all data. New connections are not affected.
-func (n *network) dropData(matches func(route) bool) {
+// dropData silently drops all further data on each open connection for which isAffected returns true. It leaves new
+// connections alone.
+func (n *network) dropData(isAffected func(route) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for l := range n.links {
-		l.lost = l.lost || matches(l.route)
+		l.lost = l.lost || isAffected(l.route)
 	}
 }
 
-// block makes all connections that match silently drop their data, including future connections, until heal is called.
-func (n *network) block(matches func(route) bool) {
+// block silently drops the data on each connection for which isAffected returns true, including future connections, until
+// heal is called.
+func (n *network) block(isAffected func(route) bool) {
 	n.mu.Lock()
-	n.blocks = append(n.blocks, matches)
+	n.blocks = append(n.blocks, isAffected)
 	n.mu.Unlock()
-	n.dropData(matches)
+	n.dropData(isAffected)
 }
 
 // heal ends all blocks and delays. If a connection between two Kafka nodes has lost data, heal closes that connection. It

@@ -108,24 +108,25 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits for a new, matching answer from each of the checks that p polls (see [gate]). An answer is new if its
-// call began after awaitNew was called.
-func (p *poller) awaitNew(matches func(call) bool) error {
+// awaitNew waits until each of the checks that p polls (see [gate]) has given a new answer for which isExpected returns
+// true. An answer is new if its call began after awaitNew was called.
+func (p *poller) awaitNew(isExpected func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {
-		return p.checkEachGate(func(c call) bool { return c.began.After(now) && matches(c) })
+		return p.checkEachGate(func(c call) bool { return c.began.After(now) && isExpected(c) })
 	})
 }
 
-// checkEachGate returns an error unless each [gate] that p polls has completed a call that satisfies matches.
-func (p *poller) checkEachGate(matches func(call) bool) error {
+// checkEachGate looks at the completed calls of each [gate] that p polls. It returns an error if a gate has no call for
+// which isExpected returns true.
+func (p *poller) checkEachGate(isExpected func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })
 		if len(calls) == 0 {
 			return fmt.Errorf("%s has not answered", g.name)
 		}
 
-		if !slices.ContainsFunc(calls, matches) {
+		if !slices.ContainsFunc(calls, isExpected) {
 			return fmt.Errorf("%s last said %q", g.name, calls[len(calls)-1].answer)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // only in-sync replica for longer than finishTime, a SAFE or "healthy" answer is recorded as wrong.
 func (f *transientFault) compareCalls() {
 	polls := f.compareWithISR("polled", f.polls.calls())
-	held := f.compareWithISR("held", f.held.calls())
+	held := f.compareWithISR("held", f.heldCallPoller.calls())
 	f.observed = append(f.observed, fmt.Sprintf("%s: %s; %s", f.name, polls, held))
 }
 
@@ -48,11 +48,11 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 }
 
 // isConclusive reports whether this repetition of the fault had the right timing to test coordsvc. The stalled calls
-// (f.held) must all have ended while SAFE and "healthy" were wrong answers (see [isrHistory.forbidsGoodAnswer]). If the
-// timing was off, isConclusive says so in the drill's report.
+// (f.heldCallPoller) must all have ended while SAFE and "healthy" were wrong answers (see
+// [isrHistory.forbidsGoodAnswer]). If the timing was off, isConclusive says so in the drill's report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
-	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })
+	err := f.heldCallPoller.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })
 	if err != nil {
 		f.observed = append(f.observed, fmt.Sprintf("%s doesn't count, because a held call ended too early to be wrong: %v", f.name, err))
 	}

@@ -28,17 +28,17 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// The drill also needs calls that begin before the fault and end after the broker is back. Regular polls rarely last
-	// that long, so the drill stalls a few extra calls. The field `held` records those calls, and heldProxies stall them by
-	// delaying Kafka's ListGroups responses.
-	held        poller
-	heldProxies map[caller]*proxy
+	// To find out whether coordsvc answers from an outdated ISR, the drill needs calls that begin before the fault and
+	// end after the broker is back. Regular polls rarely last that long, so heldCallPoller makes and records a few extra
+	// calls. heldProxies stall those calls by delaying Kafka's ListGroups responses.
+	heldCallPoller poller
+	heldProxies    map[caller]*proxy
 }
 
 // playTransient keeps calling ok-to-stop and is-whole while a broker is restarted quickly or paused briefly.
 func (r *run) playTransient() error {
-	// Start a second service for the calls that the drill stalls on purpose (see [transientFault.held]). Calls to the same
-	// service share their Kafka requests, so a stalled call would delay the other calls too.
+	// Start a second service for the calls that the drill stalls on purpose (see [transientFault.heldCallPoller]). Calls
+	// to the same service share their Kafka requests, so a stalled call would delay the other calls too.
 	second := &run{state: r.state, cluster: r.cluster, result: r.result, heldCalls: true}
 	second.program = newProgram(r.network.t, r.program.path)
 	defer second.closeProxies()
@@ -89,7 +89,7 @@ func (r *run) repeatTransient(second *run) error {
 
 		// The calls that the drill stalls on purpose go to a separate coordsvc process, so that they don't delay
 		// the regular polls.
-		f.held.gates = second.gates(leader)
+		f.heldCallPoller.gates = second.gates(leader)
 
 		err := f.play()
 		f.compareCalls()
@@ -148,7 +148,7 @@ func (f *transientFault) play() error {
 // cluster is healthy, and holds back Kafka's responses until the follower is back but still out of sync. By then all
 // brokers respond, so coordsvc can notice the fault only if it reads the ISR a second time.
 func (f *transientFault) interruptDuringHeldCalls() error {
-	defer f.held.running.Wait()
+	defer f.heldCallPoller.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)
 	defer release()
 
@@ -157,8 +157,8 @@ func (f *transientFault) interruptDuringHeldCalls() error {
 	}
 
 	began := time.Now()
-	for _, g := range f.held.gates {
-		f.held.start(g, longTimeout)
+	for _, g := range f.heldCallPoller.gates {
+		f.heldCallPoller.start(g, longTimeout)
 	}
 
 	for _, p := range f.heldProxies {
