@@ -27,11 +27,11 @@ const (
 	// script connects through bash's /dev/tcp/host/port.
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
-	// timerOnPage is how long the script in docs/startup-probe.md waits for a healthy cluster.
-	timerOnPage = 600 * time.Second
-	// probePatience is how long a test waits for an event. Keep it shorter than timerOnPage, so that the script's own
-	// timeout can't make a test pass.
-	probePatience = 3 * time.Minute
+	// probeScriptTimeout is how long the script in docs/startup-probe.md waits for the cluster to become healthy.
+	probeScriptTimeout = 600 * time.Second
+	// probeEventTimeout is how long a test waits for an event. Keep it shorter than probeScriptTimeout, so that the
+	// script's own timeout can't make a test pass.
+	probeEventTimeout = 3 * time.Minute
 )
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
@@ -106,8 +106,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }
-	p.script = replaceInScript(t, p.script, asCommand(timerOnPage), asCommand(timer))
-	p.timeout -= timerOnPage - timer
+	p.script = replaceInScript(t, p.script, asCommand(probeScriptTimeout), asCommand(timer))
+	p.timeout -= probeScriptTimeout - timer
 	return p
 }
 
@@ -179,7 +179,7 @@ func (r *probeRun) requirePasses() {
 	select {
 	case <-r.ended:
 		require.True(r.t, r.passed, "the kubelet would kill the broker\n%s", &r.output)
-	case <-time.After(probePatience):
+	case <-time.After(probeEventTimeout):
 		r.t.Fatalf("the probe did not pass\n%s", &r.output)
 	}
 }
@@ -189,7 +189,7 @@ func (r *probeRun) requirePasses() {
 func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
 	r.t.Helper()
 	want := log.count(text) + times
-	giveUp := time.After(probePatience)
+	giveUp := time.After(probeEventTimeout)
 	for log.count(text) < want {
 		select {
 		case <-r.ended:

@@ -155,10 +155,9 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// This subtest needs Kafka 0.11 or later, because on older versions coordsvc can't tell a missing
-		// internal topic from one that ACLs hide. The condition selects the versions on which transaction
-		// lookups succeed, which is also 0.11 and later.
-		if r.transaction == "" {
+		// This subtest needs Kafka 0.11 or later, because on older versions coordsvc can't tell a missing internal topic
+		// from one that ACLs hide. The condition stands in for a version check: transaction lookups succeed from 0.11 on.
+		if r.transactionError == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
 		t.Run("before the internal topics exist", func(t *testing.T) { askCold(t, e, cluster) })

@@ -70,10 +70,10 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is how many bytes a test's peak RSS may exceed the container's memory limit, for example after a late garbage
-// collection. Such a peak is harmless, because the kernel evicts the program's code from memory before it kills the
-// container. The code is about three times the size of this allowance.
-const droppable = 8 << 20
+// allowedExcessRSS is the number of bytes by which a test's peak RSS may exceed the container's memory limit, for example
+// after a late garbage collection. Such a peak is harmless, because the kernel evicts the program's code from memory
+// before it kills the container. That frees about three times as much memory as this allowance.
+const allowedExcessRSS = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.
 func TestCostOfConcurrentCallsFitsTheContainerMemoryLimit(t *testing.T) {
@@ -144,7 +144,7 @@ func TestCostOfConcurrentCallsFitsTheContainerMemoryLimit(t *testing.T) {
 				peak := service.peakRSS(t)
 				t.Logf("answered %v, at most %d MiB", answered, peak>>20)
 				require.NotEmpty(t, answered)
-				require.Less(t, peak, container<<20+droppable)
+				require.Less(t, peak, container<<20+allowedExcessRSS)
 			})
 		}
 	}
@@ -230,7 +230,7 @@ func TestCostOfListingHalfAMillionGroupsStaysWithinTheMemoryLimit(t *testing.T) 
 			}
 			calls.Wait()
 			t.Logf("20 staggered lists and 100 large lookups: at most %d MiB", service.peakRSS(t)>>20)
-			require.Less(t, service.peakRSS(t), c.container<<20+droppable)
+			require.Less(t, service.peakRSS(t), c.container<<20+allowedExcessRSS)
 		})
 	}
 }

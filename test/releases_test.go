@@ -22,9 +22,9 @@ type release struct {
 	version string
 	// highest is the FindCoordinator version that coordsvc uses with this Kafka version.
 	highest int16
-	// transaction and share are the error reasons expected from lookups of these key types, or "" if the lookups succeed.
-	// Group lookups succeed on every version.
-	transaction, share string
+	// transactionError and shareError are the error reasons expected from lookups of TRANSACTION and SHARE keys, or "" if
+	// the lookups succeed. Group lookups succeed on every version.
+	transactionError, shareError string
 	// dialTimeout replaces the default of 5 s, unless it is zero. Kafka 0.9.0 never responds to ApiVersions, so each new
 	// coordsvc process has to wait for this timeout.
 	dialTimeout time.Duration
@@ -50,18 +50,18 @@ const (
 // uses v0 of FindCoordinator, which supports only groups. TRANSACTION needs v1 (KIP-98), several keys per request need v4
 // (KIP-699), and SHARE needs v6 (KIP-932). Kafka 3.9 accepts SHARE keys, but never has a coordinator for them.
 var releases = []release{
-	{version: "0.8.2.2", highest: 0, transaction: unsupportedType, share: unsupportedType},
-	{version: "0.9.0.1", highest: 0, transaction: unsupportedType, share: unsupportedType, dialTimeout: time.Second},
-	{version: "0.10.1.1", highest: 0, transaction: unsupportedType, share: unsupportedType},
-	{version: "0.10.2.2", highest: 0, transaction: unsupportedType, share: unsupportedType},
-	{version: "1.1.1", highest: 1, share: unsupportedType, brokers: 3, stopsBroker: true},
-	{version: "2.3.1", highest: 2, share: unsupportedType},
-	{version: "2.4.1", highest: 3, share: unsupportedType},
-	{version: "2.7.2", highest: 3, share: unsupportedType, brokers: 2},
-	{version: "2.8.2", highest: 3, share: unsupportedType},
-	{version: "3.0.2", highest: 4, share: unsupportedType, brokers: 3, stopsBroker: true},
-	{version: "3.7.2", highest: 4, share: unsupportedType},
-	{version: "3.9.2", highest: 6, share: notAvailable},
+	{version: "0.8.2.2", highest: 0, transactionError: unsupportedType, shareError: unsupportedType},
+	{version: "0.9.0.1", highest: 0, transactionError: unsupportedType, shareError: unsupportedType, dialTimeout: time.Second},
+	{version: "0.10.1.1", highest: 0, transactionError: unsupportedType, shareError: unsupportedType},
+	{version: "0.10.2.2", highest: 0, transactionError: unsupportedType, shareError: unsupportedType},
+	{version: "1.1.1", highest: 1, shareError: unsupportedType, brokers: 3, stopsBroker: true},
+	{version: "2.3.1", highest: 2, shareError: unsupportedType},
+	{version: "2.4.1", highest: 3, shareError: unsupportedType},
+	{version: "2.7.2", highest: 3, shareError: unsupportedType, brokers: 2},
+	{version: "2.8.2", highest: 3, shareError: unsupportedType},
+	{version: "3.0.2", highest: 4, shareError: unsupportedType, brokers: 3, stopsBroker: true},
+	{version: "3.7.2", highest: 4, shareError: unsupportedType},
+	{version: "3.9.2", highest: 6, shareError: notAvailable},
 	{version: "4.4.0", highest: 6, brokers: 3, bulk: 5_000, partitions: 50},
 }
 
@@ -79,9 +79,9 @@ func numberOf(t coordsvcv1.KeyType) int8 { return int8(t) - int8(coordsvcv1.KeyT
 func (r *release) reason(t coordsvcv1.KeyType) string {
 	switch t {
 	case coordsvcv1.KeyType_TRANSACTION:
-		return r.transaction
+		return r.transactionError
 	case coordsvcv1.KeyType_SHARE:
-		return r.share
+		return r.shareError
 	default:
 		return ""
 	}
@@ -116,7 +116,7 @@ type releaseRow struct {
 func (r *release) expected() releaseRow {
 	return releaseRow{
 		version: r.version, highest: fmt.Sprint(r.highest),
-		group: outcomeText(""), transaction: outcomeText(r.transaction), share: outcomeText(r.share),
+		group: outcomeText(""), transaction: outcomeText(r.transactionError), share: outcomeText(r.shareError),
 		how: howText(r.highest >= 4),
 	}
 }
@@ -223,15 +223,15 @@ func expectationsFor(t *testing.T, version string) release {
 	require.NoError(t, err)
 	r := release{version: version, highest: int16(apis[kafkawire.APIKeyFindCoordinator].Max)}
 	if r.highest < 1 {
-		r.transaction = unsupportedType
+		r.transactionError = unsupportedType
 	}
 	switch {
 	case r.highest < 6:
-		r.share = unsupportedType
+		r.shareError = unsupportedType
 	case strings.HasPrefix(version, "3."):
-		r.share = notAvailable
+		r.shareError = notAvailable
 	case strings.HasPrefix(version, "4.0."):
-		r.share = refused
+		r.shareError = refused
 	}
 	if strings.HasPrefix(version, "0.9.") {
 		r.dialTimeout = time.Second

@@ -89,20 +89,20 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves the offsets of the streams group and the share group beyond the offset "cut", so that the
-// repair has to move them back. Pass at least the end offset of "orders" on staleBroker, because the topic will be
-// truncated there.
-func (in *incident) advanceStoppedGroups(cut int64) {
+// advanceStoppedGroups moves the offsets of the streams group and the share group beyond truncationOffset, so that the
+// repair has to move them back. The topic "orders" will be truncated to its end offset on broker staleBrokerID, so
+// truncationOffset must be at least that offset.
+func (in *incident) advanceStoppedGroups(truncationOffset int64) {
 	if in.stopped == nil {
 		return
 	}
 
 	in.stopped.lowest = int64(len(in.survivors))
-	in.stopped.highest = cut
+	in.stopped.highest = truncationOffset
 	in.stopped.share = in.survivingGroup("queue")
 
-	in.commitForStreams("orders", cut+50)
-	in.repeatWhileItFails(step{commands: in.shareCommand(fmt.Sprint("--topic orders --reset-offsets --execute --to-offset ", cut+50))})
+	in.commitForStreams("orders", truncationOffset+50)
+	in.repeatWhileItFails(step{commands: in.shareCommand(fmt.Sprint("--topic orders --reset-offsets --execute --to-offset ", truncationOffset+50))})
 }
 
 func (in *incident) shareCommand(arguments string) string {

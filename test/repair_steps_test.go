@@ -121,7 +121,7 @@ func (in *incident) format(s step) {
 }
 
 func (in *incident) replaceDisk(step) {
-	require.NoError(in.t, in.cluster.Broker(lostBroker).Stop())
+	require.NoError(in.t, in.cluster.Broker(lostBrokerID).Stop())
 	require.NoError(in.t, os.Remove(in.lostPath(secondDisk)))
 	require.NoError(in.t, os.Mkdir(in.lostPath(secondDisk), 0o700))
 }
@@ -130,14 +130,14 @@ func (in *incident) startLostBroker(s step) {
 	if in.kraft { // check that the repair has formatted the disk, because Restart would silently do so
 		require.FileExists(in.t, filepath.Join(in.lostPath(firstDisk), "meta.properties"))
 	}
-	require.NoError(in.t, in.cluster.Broker(lostBroker).Restart(in.t.Context()))
+	require.NoError(in.t, in.cluster.Broker(lostBrokerID).Restart(in.t.Context()))
 	in.term.run(s.commands)
 }
 
 func (in *incident) saveEpochs(s step) {
 	var hosts string
 	for _, b := range in.cluster.Brokers() {
-		if b.ID != lostBroker {
+		if b.ID != lostBrokerID {
 			hosts += filepath.Dir(b.Log()) + "\n"
 		}
 	}

@@ -21,9 +21,10 @@ import (
 var allRepairs = flag.String("all-repairs", "", "run every repair on these Kafka versions, instead of the first repair on the newest")
 
 const (
-	// lostBroker leads the partitions that go offline, and staleBroker has their other replica, which is out of sync.
-	lostBroker  = 3
-	staleBroker = 2
+	// Broker lostBrokerID leads the partitions that go offline. Broker staleBrokerID has their other replica, which is
+	// out of sync.
+	lostBrokerID  = 3
+	staleBrokerID = 2
 	// firstDisk and secondDisk are a broker's log directories. Only the test that replaces a disk uses secondDisk.
 	firstDisk    = "data"
 	secondDisk   = "data2"
@@ -102,7 +103,7 @@ func retireBroker(t *testing.T, version string) *incident {
 	in.follow("retire-a-permanently-lost-broker")
 	for _, topic := range in.topics() {
 		for _, p := range topic.Partitions {
-			require.NotContains(t, p.Replicas, int32(lostBroker), *topic.Topic)
+			require.NotContains(t, p.Replicas, int32(lostBrokerID), *topic.Topic)
 		}
 	}
 	require.ElementsMatch(t, []int32{1, 2}, in.partition("orders").ISR)
@@ -139,13 +140,14 @@ type incident struct {
 	kraft     bool
 	producers map[string]*producer // by topic
 	consumers []*consumer
-	// lateGroup is a group that starts only after staleBroker has stopped. Its offsets go to the first partition of
-	// __consumer_offsets.
+	// lateGroup is a group that starts only after broker staleBrokerID has stopped. Its offsets go to the first partition
+	// of __consumer_offsets.
 	lateGroup string
 	// furthest maps each topic to the highest offset that its consumers had stored when the test took the
 	// partitions offline.
 	furthest map[string]int64
-	// survivors are the records of "orders" that staleBroker received before it stopped. The repair must keep them.
+	// survivors are the records of "orders" that broker staleBrokerID received before it stopped. The repair must keep
+	// them.
 	survivors []string
 
 	// stopped describes the test's streams group and share group, which have no members. It is nil if the Kafka version
@@ -169,8 +171,8 @@ func newIncident(t *testing.T, options kafkatest.Options) *incident {
 	o := newOperator(t, kafkatest.Start(t, options))
 	in := &incident{operator: o, term: newTerminal(o), producers: map[string]*producer{}, furthest: map[string]int64{}}
 	in.kraft = fileExists(in.lostPath(firstDisk + "/__cluster_metadata-0"))
-	in.term.set("LOST", strconv.Itoa(lostBroker))
-	for topic, replicas := range map[string][]int32{"orders": {lostBroker, staleBroker}, "scratch": {lostBroker}, "payments": {1, 2, 3}} {
+	in.term.set("LOST", strconv.Itoa(lostBrokerID))
+	for topic, replicas := range map[string][]int32{"orders": {lostBrokerID, staleBrokerID}, "scratch": {lostBrokerID}, "payments": {1, 2, 3}} {
 		o.placeTopic(topic, replicas)
 		in.producers[topic] = &producer{clientLoop: clientLoop{o: o, topic: topic}}
 		in.producers[topic].start()
@@ -247,7 +249,7 @@ func (in *incident) partition(topic string) kmsg.MetadataResponseTopicPartition 
 
 // lostPath returns the path of a file on the host of the lost broker.
 func (in *incident) lostPath(name string) string {
-	return filepath.Join(filepath.Dir(in.cluster.Broker(lostBroker).Log()), name)
+	return filepath.Join(filepath.Dir(in.cluster.Broker(lostBrokerID).Log()), name)
 }
 
 // awaitRecords waits until each running producer has sent more than n additional records.
@@ -261,26 +263,27 @@ func (in *incident) awaitRecords(n int64) {
 }
 
 // takePartitionsOffline leaves one partition without a leader in each of "orders", "scratch" and __consumer_offsets. It
-// stops staleBroker for a while, and meanwhile calls the given function to destroy replicas on lostBroker. Afterward,
-// "scratch" has no replica left, and the other two partitions have only an outdated replica on staleBroker.
+// stops broker staleBrokerID for a while, and meanwhile calls the given function to destroy replicas on broker
+// lostBrokerID. Afterward, "scratch" has no replica left, and the other two partitions have only an outdated replica on
+// broker staleBrokerID.
 func (in *incident) takePartitionsOffline(damage func()) {
-	in.reassign(offsetsTopic, lostBroker, staleBroker)
+	in.reassign(offsetsTopic, lostBrokerID, staleBrokerID)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })
 	in.awaitRecords(50)
 	in.survivors = in.logOf("orders")
 
-	require.NoError(in.t, in.cluster.Broker(staleBroker).Stop())
-	in.consume("payments", in.lateGroup, withoutEpoch) // staleBroker misses all commits of this group
-	cut := in.endOffset("orders")
+	require.NoError(in.t, in.cluster.Broker(staleBrokerID).Stop())
+	in.consume("payments", in.lateGroup, withoutEpoch) // broker staleBrokerID misses all commits of this group
+	truncationOffset := in.endOffset("orders")
 	for _, c := range in.consumers {
 		if c.running() && c.topic == "orders" {
-			in.eventually("commits beyond the stale replica", func() bool { return c.position.Load() > cut+100 })
+			in.eventually("commits beyond the stale replica", func() bool { return c.position.Load() > truncationOffset+100 })
 		}
 	}
-	in.advanceStoppedGroups(cut)
+	in.advanceStoppedGroups(truncationOffset)
 
 	damage()
-	require.NoError(in.t, in.cluster.Broker(staleBroker).Restart(in.t.Context()))
+	require.NoError(in.t, in.cluster.Broker(staleBrokerID).Restart(in.t.Context()))
 	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
 		in.eventually(topic+" to go offline", func() bool { return in.partition(topic).Leader < 0 })
 	}
@@ -290,7 +293,7 @@ func (in *incident) takePartitionsOffline(damage func()) {
 }
 
 func (in *incident) loseBroker() {
-	in.cluster.Broker(lostBroker).Kill()
+	in.cluster.Broker(lostBrokerID).Kill()
 	require.NoError(in.t, os.RemoveAll(in.lostPath(firstDisk)))
 }
 
@@ -302,7 +305,7 @@ func (in *incident) failSecondDisk() {
 	in.eventually("the disk to fail", func() bool { return in.partition("orders").Leader < 0 })
 }
 
-// moveToSecondDisk moves the first partition of each topic to the second log directory of lostBroker.
+// moveToSecondDisk moves the first partition of each topic to the second log directory of broker lostBrokerID.
 func (in *incident) moveToSecondDisk(topics ...string) {
 	dir := kmsg.AlterReplicaLogDirsRequestDir{Dir: in.lostPath(secondDisk)}
 	for _, topic := range topics {
@@ -310,7 +313,7 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 	request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 	request.Dirs = append(request.Dirs, dir)
-	resp, err := request.RequestWith(in.t.Context(), in.kafka.Broker(lostBroker))
+	resp, err := request.RequestWith(in.t.Context(), in.kafka.Broker(lostBrokerID))
 	require.NoError(in.t, err)
 	for _, topic := range resp.Topics {
 		require.NoError(in.t, kerr.ErrorForCode(topic.Partitions[0].ErrorCode))
@@ -325,7 +328,7 @@ func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
 
-	in.eventually("the new leader", func() bool { return in.partition("orders").Leader == lostBroker })
+	in.eventually("the new leader", func() bool { return in.partition("orders").Leader == lostBrokerID })
 	in.awaitRecords(10)
 }
 

@@ -18,12 +18,12 @@ var probeVersions = flag.String("probe-versions", "", "restart brokers of these 
 
 const (
 	probeTopic = "orders"
-	// backlogKilobytes is how much data a broker misses while it restarts. At the rate of slowReplication, catching up takes
-	// about 16 minutes, so the broker is still behind when a wait of probePatience ends.
+	// backlogKilobytes is how much data a broker misses while it restarts. At slowReplicationRate, catching up takes
+	// about 16 minutes, so the broker is still behind after the test has waited for probeEventTimeout.
 	backlogKilobytes = 1000
 	// The replication throttles are in bytes per second.
-	slowReplication = 1 << 10
-	fastReplication = 1 << 30
+	slowReplicationRate = 1 << 10
+	fastReplicationRate = 1 << 30
 )
 
 // TestKafkaStartupProbe tests the probe from docs/startup-probe.md by restarting brokers while a producer writes with
@@ -63,7 +63,7 @@ func TestKafkaStartupProbe(t *testing.T) {
 // starts the startup probe together with the broker, as Kubernetes does. It returns once the broker responds.
 func restartBehind(t *testing.T, w *workload, broker *kafkatest.Broker, probe startupProbe) *probeRun {
 	t.Helper()
-	w.o.throttle(slowReplication)
+	w.o.throttle(slowReplicationRate)
 	require.NoError(t, broker.Stop())
 	w.write(probeTopic, backlogKilobytes)
 	require.NoError(t, w.refused.Err(), "a write got NOT_ENOUGH_REPLICAS while broker %d was down", broker.ID)
@@ -84,7 +84,7 @@ func rollWithProbe(t *testing.T, o operator, service *process) {
 		require.False(t, o.replicasInSync(), "broker %d must still lag", id)
 		require.Zero(t, responses.count(saysHealthy), "%s", responses)
 
-		o.throttle(fastReplication)
+		o.throttle(fastReplicationRate)
 		run.requirePasses()
 		require.Positive(t, responses.count(saysHealthy), "%s", responses)
 	}
@@ -127,7 +127,7 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	// coordsvc must not report a healthy cluster until the killed broker's partition has a new leader. Check
 	// the leader at the first such report, without waiting for the probe to finish. An election during that
 	// wait would hide a premature report.
-	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
+	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probeEventTimeout, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()
 	<-restarted
