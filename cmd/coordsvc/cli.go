@@ -200,7 +200,8 @@ func usageError(err error, words []string) error {
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
-		// Don't show the user EOL, which is kong's name for the end of the line, or "--", which argumentsLast inserts.
+		// Tell the user which word came instead of the value, but leave out the parser's own tokens. "EOL" is kong's name for
+		// the end of the line. "--" is a separator that [argumentsLast] inserts.
 		if next := m[2]; next != "EOL" && next != "--" {
 			message += ", and " + next + " comes next"
 		}

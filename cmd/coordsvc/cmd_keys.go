@@ -49,8 +49,8 @@ func (c *keysCmd) Run(inv *invocation) error {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
-		// Name the flag --broker in an error about node ids. lookupFailure leaves the flag out, because it also serves
-		// commands that take node ids as positional arguments.
+		// If a node id was rejected, tell the user that the mistake is in --broker. The shared helper lookupFailure can't add
+		// this hint. Other commands, such as "ok-to-stop 2", take node ids without a flag.
 		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}

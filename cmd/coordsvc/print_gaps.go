@@ -113,9 +113,10 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the command suggested for a gap could lock other clients out of Kafka. An ACL on the resource
-// "*" does that if the brokers have allow.everyone.if.no.acl.found=true. Print the command only together with a warning,
-// such as the one in the gap's Cause.
+// mayLockOut reports whether the gap suggests a command that adds an ACL for the resource "*". With
+// allow.everyone.if.no.acl.found=true, Kafka lets every client use a resource that has no ACL. An ACL for "*" matches all
+// resources of its type, so other clients can lose access. Callers must print the command with a warning, such as the one
+// in the gap's Cause.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
