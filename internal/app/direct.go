@@ -40,8 +40,8 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	// Wait only briefly for the connections to close. A hung broker would otherwise delay the command's exit, and a script
-	// would then act on an outdated result.
+	// A script acts on the command's result only after the command exits. A hung broker could delay the exit, and the
+	// cluster might change in the meantime. So wait only briefly for the connections to close.
 	const briefly = 100 * time.Millisecond
 	d.instance.close(briefly)
 }
@@ -50,9 +50,9 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many default dial timeouts must fit into a command's timeout. Connecting can use up three,
-// because Kafka 0.9.0 ignores two ApiVersions requests before coordsvc tries Metadata. The fourth leaves time to report a
-// broker that never answers.
+// dialsWithinTimeout limits the default dial timeout to a quarter of a command's timeout. Because Kafka 0.9.0 ignores
+// ApiVersions, coordsvc may send two such requests and then try Metadata. Each of these three attempts can last a whole
+// dial timeout. The last quarter leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adapts the other timeouts in the settings to the time that a CLI command may take (lookup.default-timeout).
