@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Two clusters can start with the same refresh token, and the endpoint may replace it when either one uses it. Start
-	// sharing the token now, so that this cluster learns of a replacement. Waiting until the first token request could be
-	// too late, because the other cluster drops the replacement when its token file changes.
+	// Clusters A and B may start with the same refresh token. When A uses the token, the endpoint may issue a replacement,
+	// which B then needs too. But A forgets the replacement if A's token file changes. So B must start sharing the token
+	// now, instead of at its first token request.
 	g.sharedRefreshToken()
 	return g, nil
 }

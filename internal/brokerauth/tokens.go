@@ -47,8 +47,9 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 // current returns an access token for a broker, and fetches a new one if necessary. Concurrent callers share one fetch.
 // The fetch continues after ctx ends, because its response may contain a new refresh token that must not be lost.
 func (t *tokens) current(ctx context.Context) (string, error) {
-	// Without a usable token, the caller has to wait for the fetch. A name server that is down could use up the caller's
-	// whole timeout, so pause the timeout while the fetch waits for DNS.
+	// Without a usable token, the caller has to wait for the fetch. If a name server is down, the fetch may spend a long
+	// time on DNS. The caller could then time out before the token endpoint is even contacted. So don't count the wait for
+	// DNS against the caller's timeout.
 	if token, _ := t.last(); !isUsable(token) {
 		stop := t.resolving.ShareWith(ctx)
 		defer stop()
