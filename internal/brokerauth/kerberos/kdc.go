@@ -66,8 +66,9 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// This order also keeps a wrong key from counting as two failed logins. A client that asks a replica first, as kinit
-	// does, has to repeat a refused login on the primary KDC. A refusal by the primary needs no second try.
+	// Putting the primary KDCs first has a second benefit: a wrong key counts as only one failed login. A
+	// primary's refusal is final. In contrast, kinit asks a replica first, and then repeats a refused login on
+	// the primary. That counts as two failures.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

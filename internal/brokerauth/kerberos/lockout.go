@@ -28,8 +28,8 @@ type loginHistory struct {
 // several clusters may log in with the same Kerberos keys.
 var loginHistories sync.Map
 
-// loginHistoryOf returns the record of whether the given KDCs have refused a keytab's keys, and creates the record on
-// first use. Copies of a keytab share one record, so a refusal of one copy also pauses logins with the others.
+// loginHistoryOf returns the [loginHistory] for a keytab and a set of KDCs, and creates it on first use. The history
+// pauses logins after a KDC has refused a key. Two copies of a keytab get the same history, so one refusal pauses both.
 func loginHistoryOf(k *keys, kdcs []string) *loginHistory {
 	digest := sha256.New()
 	fmt.Fprintln(digest, k.owner, k.version, slices.Sorted(slices.Values(kdcs)))

@@ -99,10 +99,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
 }
 
-// sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting ticket
-// t. The authenticator must name the client's realm, but gokrb5 would name the realm that issued t, so we build it
-// ourselves. For example, if a client of realm A is referred to B and then to C, gokrb5 would name B, and C would refuse
-// the request.
+// sign encodes a request for a new ticket, and adds an authenticator. The authenticator proves that we own the
+// ticket-granting ticket t, and must contain the client's realm. We build it ourselves, because gokrb5 fills in the realm
+// that issued t instead. The two realms can differ after a referral, and the KDC would then refuse the request.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {
