@@ -44,9 +44,9 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause of at least retryAfter. retryAfter is the delay that the server
-// requested (see [RetryAfter]), or 0 if it requested none. Fail returns err, and adds a note to it if retryAfter is longer
-// than the usual pause.
+// Fail records a failed attempt, and pauses further requests. Pass the delay that the server requested (see [RetryAfter]),
+// or 0 for none. The pause lasts at least that long. Fail returns err, with an explanation appended if the server asked
+// for more than the Backoff's own pause.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
