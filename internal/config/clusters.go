@@ -291,7 +291,7 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster that doesn't give a setting itself, and so relies on the
-// shared kafka section. An inherited value need not suit every cluster: for example, a shared CA file is
-// useless to a cluster without TLS.
+// inherits reports whether l is a named cluster without its own value for the setting at path. Such a cluster uses the
+// value from the shared kafka section. Callers may reset an inherited value that doesn't suit the cluster, instead of
+// reporting a mistake. For example, a cluster without TLS has no use for a shared CA file.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

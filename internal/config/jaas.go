@@ -44,9 +44,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file has security.protocol, that config decides whether to use SASL, and the JAAS file must not turn
-	// on GSSAPI. A valid security.protocol is always translated to a value for kafka.tls.enabled, so that value shows
-	// whether the file has one.
+	// In the properties file, security.protocol decides whether to use SASL. If that config is present, the JAAS file must
+	// not turn on GSSAPI. The properties have already been translated here, and every valid security.protocol sets
+	// kafka.tls.enabled to true or false. So a nonempty kafka.tls.enabled means that security.protocol was present.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

@@ -23,9 +23,9 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the YAML parent keys that the next setting needs and that are not written yet. For example, with
-// open=[kafka sasl] and wanted=[kafka tls], it writes only the line for tls. It returns its last argument, which the
-// caller passes as "open" for the following setting.
+// OpenGroups writes the YAML section headers that must precede a setting. The argument "open" lists the sections of the
+// previous setting, and "wanted" lists those of the new one. For example, going from [kafka sasl] to [kafka tls] writes
+// only "tls:". The result is the list of sections that are now open.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

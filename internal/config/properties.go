@@ -102,8 +102,8 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// Ignore the file's values for these related settings only if the file has the first of them, such as the password. A
-		// file with just a user name can thus still be combined with a password from a flag.
+		// If the file lacks the first setting of a group, such as the password, keep the file's other values. A user name in
+		// the file can then be combined with a password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
@@ -121,14 +121,15 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables to use for an OAuth login that lacks a required part, such as the client
-// secret. Strimzi's client always lets variables override the properties file, but that could break a working login. So if
-// no part is missing, variablesFor only warns about each variable, and returns nil.
+// variablesFor decides whether environment variables may override the file's OAuth options. If a required setting such as
+// the client secret is missing, it returns the variables. Otherwise it warns about each variable, and returns nil. This
+// differs from Strimzi's client, which always applies the variables and can thereby break a working login.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
 		return slices.ContainsFunc(paths, func(path string) bool {
-			// A part of the login can come from the properties file, from coordsvc's own settings, or from a named cluster.
+			// Check whether the user has already provided this setting, such as the client id. It may be in the properties file
+			// or in coordsvc's own settings. It may also be in a named cluster that shares this properties file.
 			return file.Value(path) != "" || given[path] != nil ||
 				slices.ContainsFunc(clusters, func(c namedCluster) bool { return c.sets(path) && !c.sets(propertiesFile) })
 		})
@@ -153,9 +154,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret copies a secret out of a properties file that can be read only once, such as a pipe, because the secret
-// can't be reloaded from there. For example, it replaces the setting kafka.sasl.password-file with kafka.sasl.password. It
-// returns other settings unchanged.
+// inlineSecret handles a properties file that can be read only once, such as a pipe. A setting like
+// kafka.sasl.password-file would make coordsvc read the pipe again. So inlineSecret returns kafka.sasl.password instead,
+// with the password itself as the value. Settings that aren't secrets are returned unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -30,7 +30,8 @@ func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...an
 	switch {
 	case !l.isNonDefault(path):
 	case l.origins[path].Source == SourceProperties || l.inherits(path):
-		// The value may be meant for another client or cluster, so reset it without reporting a mistake.
+		// The unused setting comes from a Kafka client file or from the shared kafka section. Another client or cluster may
+		// need it, so don't report a mistake. Just restore the default for this cluster.
 		l.mustReset(path)
 	default:
 		broken(path, format, args...)

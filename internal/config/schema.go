@@ -16,8 +16,9 @@ import (
 func JSONSchema() string { return jsonSchema(table) }
 
 // FileSchema returns the text of docs/coordsvc.schema.json, which covers the settings of both the service and the
-// command-line client. The Helm chart must use [JSONSchema], which covers only the service. With FileSchema, a token-file
-// that the user forgot to indent under auth would be accepted as the client's setting of that name.
+// command-line client. The Helm chart must use [JSONSchema], which covers only the service and so catches more mistakes.
+// For example, a user may forget to indent token-file under auth. FileSchema would miss that mistake, because the client
+// has a top-level token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

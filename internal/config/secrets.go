@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // typo can turn a secret into a key. For example, password=SECRET is parsed as one key. In {password: abc,xyz}, the comma
 // makes xyz a key without a value.
 //
-// A merely misspelled key, such as dial-timout, should appear in the error so that the user can fix it. So mayBeSecret
-// considers whether the key is close to a known setting, and whether it reads like words instead of a password.
+// However, errors should show a simple typo such as dial-timout, so that the user can fix it. Two signs suggest that a key
+// is just a typo. One is that it resembles a known setting. The other is that it consists of ordinary words.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -72,8 +72,9 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
 
-// shownVariable returns the name of an unknown environment variable in a form that is safe to show in an error. It cuts a
-// suspicious name down to a known prefix, because a forgotten "=" can make a secret part of the name.
+// shownVariable returns the name of an unknown environment variable in a form that is safe to show. If the user forgets
+// the "=", the name can end in a secret, as in COORDSVC_KAFKA_SASL_PASSWORDx7Qp2Zr9. So the full name is shown only if it
+// consists of ordinary words. Otherwise, only the longest known prefix is shown, here COORDSVC_KAFKA_SASL_PASSWORD.
 func shownVariable(table []*Setting, name string) string {
 	if redact.IsName(name) && !strings.Contains(name, " ") {
 		return name

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets helps to detect that a command is connected to the wrong cluster. It returns the services and brokers
-// that the settings name besides the command's own target. For example, with --server, the result includes the brokers in
-// the settings file.
+// OverriddenTargets returns the configured services and brokers other than the command's own target. For example, --server
+// overrides the brokers in the settings file, so those brokers are in the result. Callers use the result to detect that a
+// command may be talking to the wrong cluster.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings
