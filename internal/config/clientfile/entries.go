@@ -99,8 +99,9 @@ func (t *translator) setInline(settingPath string, names ...string) bool {
 	if e.value != "" {
 		t.file.texts[settingPath] = e.value
 
-		// A setting such as kafka.sasl.password-file must name the file that holds the secret. Here that is the properties
-		// file, from which coordsvc can later reload the secret (see [File.Text]).
+		// The secret is written directly in the properties file, but a setting like kafka.sasl.password-file expects a path.
+		// So store the path of the properties file. When that file changes, coordsvc can extract the new secret with
+		// [File.Text].
 		t.set(settingPath, t.path, e)
 	}
 	return ok

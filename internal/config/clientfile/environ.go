@@ -44,8 +44,8 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// A variable that repeats the file's value changes nothing, so leave it out of the result. An empty value for the
-		// ".algorithm" option is an exception. It compares equal to an unset option, but turns off the TLS host name check.
+		// Skip a variable that has the same value as the file's option. An absent option is stored as "", so an empty variable
+		// looks like no change. But an empty ".algorithm" variable turns off the TLS host name check, so keep that one.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			// For an option that the file doesn't set, a variable counts only if it differs from what coordsvc does by default.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
@@ -61,7 +61,8 @@ func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return
 	}
-	// Save the options as the file has them, so that [File.Variables] can tell which variables would change one.
+	// [File.Variables] needs to know whether an environment variable differs from the value in the file. So save the file's
+	// values before the variables override them.
 	t.file.overridable = make(map[string]string)
 	for _, name := range slices.Concat(strimziOptions, t.withPrefix(option(strimziExtension))) {
 		name = strings.TrimPrefix(name, optionPrefix)

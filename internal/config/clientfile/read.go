@@ -70,8 +70,8 @@ func (e *Error) Error() string {
 }
 
 // Read translates a Kafka client's properties file to coordsvc's settings, and also returns the mistakes in the file.
-// Environment variables can override the file's OAuth login, but which ones apply depends on the file. So first call Read
-// without any, then let [File.Variables] pick them from the environment, and pass them to a second call.
+// Environment variables can override the file's OAuth login, but the file determines which variables apply. So call Read
+// twice. The first call takes no variables and returns a File. Pass the result of [File.Variables] to the second call.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
@@ -170,7 +170,8 @@ func (t *translator) translate() {
 const defaultPort = ":9092"
 
 // brokers returns the bootstrap addresses in e as a comma-separated list. It removes prefixes such as SSL://, which
-// Kafka's clients ignore. Like librdkafka, it adds a missing port, unless the file is for the Java client.
+// Kafka's clients ignore. It also turns "host" into "host:9092", as librdkafka does. In a file for the Java client, a
+// missing port stays missing.
 func (t *translator) brokers(e entry) string {
 	var addresses []string
 	java := t.hasJavaKey()

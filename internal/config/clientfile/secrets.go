@@ -57,8 +57,9 @@ func shownName(name string) string {
 	return redact.Mark
 }
 
-// shownVariable is like shownName, but for the name of an environment variable. It also hides a name such as "hunter2",
-// which has lower-case letters but no underscore or dot, because that is probably a password.
+// shownVariable returns an environment variable's name for use in a message, but hides possible secrets. It applies the
+// checks of [shownName], and one more. If a name has lower-case letters but no underscore or dot, it is probably a
+// password. An example is "hunter2".
 func shownVariable(name string) string {
 	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
 		return redact.Mark
@@ -68,9 +69,10 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret finds a secret that became part of a config name because the user forgot the "=". For
-	// "ssl.key.passwordhunter2", the submatches are "ssl.key.password" and "hunter2". A dot after a word such as "token"
-	// just continues the name, as in "oauth.token.endpoint.uri".
+	// startOfSecret finds a secret that became part of a config name because the user forgot the "=". It
+	// treats the text after a keyword such as "password" or "token" as the secret. So it splits
+	// "ssl.key.passwordhunter2" into "ssl.key.password" and "hunter2". Text that begins with a dot is not a
+	// secret, so "oauth.token.endpoint.uri" stays whole.
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
