@@ -25,9 +25,9 @@ func commonPrefix(keys []string) string {
 	return first[:strings.LastIndexAny(first[:n], "-._")+1]
 }
 
-// grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
-// (NOT_ALLOWED). It returns at most maxNamedKeys commands. If more would be needed, it tries to cover all keys with one
-// command for their common prefix.
+// grantFor tells the user how to fix NOT_ALLOWED results, where coordsvc lacks the DESCRIBE permission for a key. It
+// returns advice, and up to maxNamedKeys kafka-acls.sh commands, one per line. If more commands would be needed, it tries
+// a single command for the keys' common prefix. If that isn't possible, the commands cover only some of the keys.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {

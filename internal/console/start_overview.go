@@ -19,7 +19,8 @@ type overview struct {
 	Partitions      *partitionChart
 	// Rebalancing is a sentence such as "3 groups are rebalancing", shown with the list of groups.
 	Rebalancing string
-	// Groups holds the few groups that the page lists. They are rebalancing, unless IsSample is true.
+	// Groups holds the few groups that the page lists. The page prefers groups that are rebalancing. If it finds none, it
+	// may list some ordinary groups as examples (see IsSample).
 	Groups []keyRow
 	// IsSample means that no rebalancing group was found, so Groups just shows a few of the cluster's groups.
 	IsSample bool

@@ -76,8 +76,8 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
-	// Even a healthy cluster often has gaps of these two kinds, so they deserve a warning only if an ACL is missing. If the
-	// cluster does have a problem, another part of the page reports it.
+	// The SERVING and PARTITION_COUNT checks are often incomplete even in a healthy cluster. A warning would then be noise,
+	// and another part of the page reports real problems. The exception is a missing ACL, which the user can grant.
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
 }
