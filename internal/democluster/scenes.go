@@ -166,7 +166,8 @@ func playRedpanda(_ int32, resp kafkawire.Response) {
 }
 
 // playKafka27 edits the ApiVersions response, so that the brokers look like Kafka 2.7. coordsvc should then assume that
-// there is no controller quorum, and that min.insync.replicas applies even to a partition with fewer replicas than that.
+// there is no controller quorum. It should also take min.insync.replicas literally. For example, a value of 2 blocks
+// acks=all writes to a partition with only one replica.
 func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
