@@ -73,9 +73,10 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 	return found, &Error{Name: name, Err: err}
 }
 
-// isUnknownToSystemd reports whether a query for a name without a dot got SERVFAIL. That is how systemd-resolved says
-// that such a name doesn't exist. In Go's error, only an undocumented message distinguishes SERVFAIL from an
-// unreachable name server, so a test checks that message.
+// isUnknownToSystemd reports whether a DNS error is systemd-resolved's way of saying "no such host" for this
+// name. For an unknown name without dots, systemd-resolved answers with the error code SERVFAIL. Go
+// distinguishes SERVFAIL from an unreachable name server only by an undocumented message. A unit test in
+// resolver_test.go fails if Go changes that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
 	// systemd-resolved uses SERVFAIL for "no such host" only if the queried name has no dots. The caller's name is not
 	// always the queried one: an SRV lookup of "CORP" queries "_kerberos._tcp.CORP". So look for dots in failed.Name too.

@@ -35,8 +35,8 @@ func watchOf(ctx context.Context) *Watch {
 }
 
 // ShareWith lets a caller's timeout pause while shared work, such as a token fetch, is waiting for DNS. The shared work
-// has the Watch w, and the caller has a Watch in ctx, which must be a different one. Until stop is called, the caller's
-// Watch also records every wait that w records.
+// reports its DNS waits to w, but the caller has its own Watch in ctx. ShareWith forwards the waits from w to the caller's
+// Watch, until stop is called. Don't pass a ctx that holds w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
