@@ -169,8 +169,8 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns a hint that an unexpected HTTP status code may have come from a proxy instead of the server. The caller
-// adds the hint to its error. The hint is "" if the target URL doesn't use a proxy, or isn't plain http://.
+// Doubt returns a hint for the caller to add to an error about an unexpected HTTP status code. The hint says that a proxy
+// may have answered in place of the server. It is "" unless the target is a plain http:// URL that uses a proxy.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
