@@ -15,8 +15,9 @@ func isDER(content []byte) bool {
 	}
 	var sequence asn1.RawValue
 	rest, err := asn1.Unmarshal(content, &sequence)
-	// In DER of a typical size, the second byte is above 0x80, and so is not ASCII. Very short DER looks more like text, so
-	// it counts only if the whole file parses as one ASN.1 sequence.
+	// In DER, the second byte starts the length field. For lengths of 128 or more, this byte is above 0x80,
+	// which rules out ASCII text. A smaller byte could be text. In that case, the file is DER only if all of
+	// it parses as one ASN.1 sequence.
 	return content[1] > 0x80 || err == nil && len(rest) == 0
 }
 
