@@ -15,8 +15,8 @@ func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 		return resp.GetOutcomes()
 	}
 
-	// The stop may not be safe, so drop the good news and keep only the failures. A broker that is predicted to take over
-	// may be down, or Kafka may be unable to elect it.
+	// The stop may be unsafe, so a prediction such as "broker 3 takes over" could mislead the user. Broker 3 may be down, or
+	// Kafka may be unable to elect a new leader. Show only the predicted failures.
 	return slices.DeleteFunc(slices.Clone(resp.GetOutcomes()), func(o *coordsvcv1.StopOutcome) bool {
 		return o.GetFate() != coordsvcv1.Fate_NO_COORDINATOR && o.GetFate() != coordsvcv1.Fate_COMMITS_FAIL
 	})
