@@ -57,7 +57,8 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 // written. Otherwise, a client that keeps retrying could fill the limit on calls in flight with refused calls, and lock
 // out other clients.
 func (c *restCall) releasePermitEarly() {
-	// A console page keeps its permit, because it may need that permit for further API calls.
+	// A console page makes several API calls, which together count as one call in flight. More calls may follow the failed
+	// one. So the page stays counted until its HTTP request ends.
 	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil

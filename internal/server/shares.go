@@ -145,8 +145,8 @@ func (s *shareLimiter) admitLookup(p *permit, cluster string) error {
 	heldByCluster := c.lookups.Add(need) - need
 	p.onReleaseShare = func() { c.lookups.Add(-need) }
 
-	// Refuse the lookup if this cluster's lookups already hold more memory than is still free. For example, if they hold 51
-	// MB out of 100 MB, at most 49 MB is free, so the cluster gets no more.
+	// Compare two amounts: the memory that this cluster's earlier lookups hold, and what is left of the memory for calls. If
+	// the cluster holds more, refuse the new lookup. For example, a cluster that holds 51 MB is refused when 49 MB is left.
 	if heldByCluster > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.releaseShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")

@@ -28,9 +28,9 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection is an expensive call, such as OkToStop or ListKeys, that may have to wait in a [queue]. The struct records
-// what the call has taken from the limits on memory and on concurrent calls. Always call [inspection.release] at the end,
-// even if [inspection.admit] fails.
+// An inspection holds the state of one expensive call, such as OkToStop or ListKeys. Such a call may have to wait in a
+// [queue]. [inspection.admit] reserves memory and a place among the concurrent calls. [inspection.release] gives them
+// back. Always call release at the end, even if admit fails.
 type inspection struct {
 	shares *shareLimiter
 	memory *reservation // the memory reserved for the call, which belongs to its permit
