@@ -198,7 +198,7 @@ func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 		reachable += oneIf(ok)
 	}
 
-	// If no known broker is reachable, the pool depends on the bootstrap addresses. Each working address then counts as a
-	// reachable broker.
+	// The pool may reach none of the known brokers, but still reach Kafka through a bootstrap address. Each working address
+	// then counts as a reachable broker.
 	return cmp.Or(reachable, workingAddresses), len(isReachable) - reachable
 }

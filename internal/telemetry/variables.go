@@ -19,7 +19,8 @@ var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_TRACES_EXPORTER", onOrOff},
 	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
 	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
-	// coordsvc doesn't use the next two variables, but the exporter library does obey them if their value is http/json.
+	// The next two variables choose the protocol for sending traces. coordsvc always sends traces over HTTP. One value still
+	// has an effect: http/json makes the exporter library send JSON.
 	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
