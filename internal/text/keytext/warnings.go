@@ -54,8 +54,9 @@ var oddities = []oddity{
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
-// listOddities lists the signs of a mistake in keys that were read one per line. A key is reported only for the first sign
-// that it matches. So isComment comes first, because a line that starts with # may also contain commas or quotes.
+// listOddities holds the checks for likely mistakes in keys that were read one per line. Each key gets a warning only from
+// the first check that matches. A comment line may also contain commas or quotes, which other checks look for. That is why
+// isComment comes first.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
 // jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks to the
