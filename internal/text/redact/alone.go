@@ -58,9 +58,8 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// Path makes an exception for a missing file whose name is clearly a path, such as ca.pem or /etc/kafka/token. It
-// recognizes these by a known extension, or by a directory followed by ordinary file names. Such a path is only filtered
-// through [Text].
+// A value that clearly names a file, such as ca.pem or /etc/kafka/token, is shown even if the file doesn't exist. [Text]
+// still removes any secrets that it recognizes.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
@@ -87,9 +86,9 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, but doesn't disguise a secret that the user has pasted in place of a file name. With a
-// directory in front, the secret could pass for an ordinary path and be shown. So Join leaves out the directory if the
-// file doesn't exist and [Path] would redact the name alone.
+// Join is like filepath.Join, for a name that may be a secret pasted by mistake. [Path] would hide "hunter2", but would
+// show "/etc/hunter2", which looks like an ordinary path. So if the file doesn't exist and Path would hide the name, Join
+// returns the name without dir.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
