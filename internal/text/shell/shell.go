@@ -13,9 +13,9 @@ import (
 // Quote quotes text as a single word for bash and zsh. The result contains only visible characters and spaces, so it is
 // safe to print.
 //
-// Quote escapes invisible characters and invalid UTF-8 with $'…', which some shells, such as dash, don't support. Such a
-// shell passes the wrong text to the command, but still as one word, and executes nothing in it. Results without $'…' work
-// in every POSIX shell.
+// The result works in every POSIX shell, unless the text has invisible characters or invalid UTF-8. Quote escapes those
+// with the $'…' syntax, which some shells, such as dash, lack. In such a shell, the command gets a garbled argument. This
+// is still safe: the shell neither splits the argument nor executes any part of it.
 //
 // A command's argument can't contain a zero byte. If text has one, don't print the command. [Line] checks for zero bytes.
 func Quote(text string) string {
