@@ -90,8 +90,8 @@ func countSlips(a, b Folded) int {
 		return 1
 	}
 
-	// The common prefix and suffix have been removed, so a and b differ at both ends. If there are only two typos, one must
-	// be at the start and the other at the end. Try each kind of typo at the start.
+	// The caller has trimmed the matching bytes from both ends. So the first typo is at the very start, and the last typo is
+	// at the very end. Try each way to undo the first typo. Then differAtEnd checks whether only the last typo remains.
 	for _, first := range allSlips {
 		possible := first.fits(a, b) && (first != swap || swapped(a, b))
 		if possible && differAtEnd(a[first.a:], b[first.b:]) {
