@@ -12,9 +12,9 @@ import "fmt"
 //	NodeId                 int32            v5; -1 is none
 //	tagged fields                           v3 and later
 //
-// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. By default, coordsvc opens a
-// connection with v3, because some brokers reset the connection if they get a higher version. If the broker supports v5,
-// coordsvc may later send v5 to find out the broker's node id.
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. On a new connection, coordsvc
+// sends ApiVersions v3 by default, because higher versions make some brokers reset the connection. The response shows
+// whether the broker supports ApiVersions v5. Only then may coordsvc send v5, to find out the broker's node id.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {

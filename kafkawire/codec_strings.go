@@ -34,8 +34,9 @@ func (c *codec) optionalString(field string, p **string) {
 	}
 }
 
-// omittedString validates a string field that the encoder doesn't write, such as Rack in Metadata v0. As a result, a
-// string that is too long for the protocol fails to encode in every version, even one without the field.
+// omittedString handles a string field that the version being encoded doesn't have, such as Rack in Metadata v0. It writes
+// nothing, but still rejects a string that is too long for the protocol. So whether a string is valid doesn't depend on
+// the version.
 func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
 
 func (c *codec) strings(field string, p *[]string) {

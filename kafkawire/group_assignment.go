@@ -20,16 +20,17 @@ type GroupAssignment struct {
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
 	// ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer means that the members of a classic group don't all subscribe to the same topics. Decode detects
-	// this case, and Encode simulates it: the first member subscribes to the first topic, and the other members to the
-	// remaining topics.
+	// SubscriptionsDiffer means that the members of a classic group don't all subscribe to the same topics.
+	// Test brokers can set it to make Encode write such a group. The first member then subscribes to
+	// Topics[0], and the other members to Topics[1:].
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned maps a topic's name to the partitions that the topic's subscribers own, sorted and without duplicates. Decode
-	// fills it only for a classic group, with an entry for each topic in Topics that has a subscriber. Encode ignores Owned,
-	// and makes up consecutive partition numbers for the members.
+	// Owned says which partitions of each topic its subscribers own. For example, if two subscribers of "orders" own
+	// partitions 2 and 0, Owned["orders"] is [0, 2]. The lists are sorted, without duplicates. A topic has an entry if it is
+	// in Topics and has a subscriber. Decode fills Owned only for a classic group. Encode ignores Owned, and makes up
+	// consecutive partition numbers.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
