@@ -67,11 +67,12 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap checks whether the bootstrap addresses belong to different clusters, and [Cluster.AddressProblems] shows
-// the result. It returns early if ctx ends, and immediately if there is only one address. The check has two steps:
-//   - It asks each address for its cluster id. Once one address has responded, the others get about half a second. A slow
-//     link or [Cluster.IDsDenied] extends the limit. Later calls don't repeat this wait.
-//   - It calls [Cluster.CheckBrokerLists], which may take a few seconds.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. Read the result with
+// [Cluster.AddressProblems]. The call returns early if ctx ends, and immediately if there is only one address. It has two
+// steps:
+//   - Ask each address for its cluster id. After the first response, wait about half a second for the rest. The wait is
+//     longer on a slow link, or if [Cluster.IDsDenied] is true. Once this step is done, later calls normally skip it.
+//   - Call [Cluster.CheckBrokerLists], which may take a few seconds.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -177,8 +178,9 @@ func (c *Cluster) recheckBootstrap() {
 		b.clusterChecked = false
 		b.visits = visits{}
 
-		// Forget the cluster id only if the bootstrap addresses agreed on it. If their ids differ, the pool needs those ids to
-		// go on reporting the conflict.
+		// Each bootstrap address remembers the cluster id that it last reported. Clear that id, because the cluster may have a
+		// new one now. The exception is when the addresses lead to different clusters. The warning about that problem is built
+		// from these ids, so they must stay.
 		if !mixed {
 			b.clusterID = ""
 		}

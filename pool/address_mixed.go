@@ -287,8 +287,9 @@ func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
 // example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// A proxy that rewrites the addresses in Metadata can make one cluster look like two. The first condition rules that
-	// out, by checking that p's broker lists itself at an address from its own config.
+	// A proxy may rewrite the addresses in Metadata, which makes one cluster look like two. Behind such a proxy, a broker's
+	// address in Metadata differs from the address in its config. So the first condition requires those two addresses to
+	// match for p's broker.
 	return p.hasListenerIn(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.hasListenerIn(other.brokers)
 }
 

@@ -115,8 +115,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 // movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
 // none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
-// The pool reports the move, but deliberately stays with the old cluster. Otherwise a script for rolling restarts would
-// check the health of the new cluster, and then stop a broker of the old one.
+// The pool keeps using the old cluster on purpose. Suppose that a script is restarting the old cluster's brokers, and asks
+// coordsvc before each stop. If the pool switched, the script would get answers about the wrong cluster.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -166,9 +166,9 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// A cluster can be recreated with a new id during an outage. With discovery off, the pool still remembers the old id
-		// for addresses that it has not reconnected to, so one cluster would look like two. In that mode, count only addresses
-		// with an open connection.
+		// Group the bootstrap addresses by cluster id. With discovery off, an address keeps its recorded id until the pool
+		// reconnects to it. Suppose that the cluster is recreated with a new id during an outage. The old and new ids would
+		// then look like two clusters. So with discovery off, include only addresses with an open connection.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -254,8 +254,10 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 		// The broker seems to be running if it responds at a bootstrap address, or if Metadata has listed it for longer than
 		// it would list a crashed broker.
 		seemsRunning := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
-		// If a bootstrap address works but every advertised address fails, suspect the network rather than a crash. Do the
-		// same if other brokers respond through the address map, and this broker has no entry there.
+		// Keep the broker in the list if any of these points to a bad address rather than a crash:
+		//   - Every advertised address fails, although a bootstrap address works.
+		//   - The broker seems to be running.
+		//   - Other brokers are reached through the address map, but this broker has no entry there.
 		return !allFail && !seemsRunning && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
 	})
 	if len(failing) == 0 {
@@ -300,8 +302,9 @@ func (b *broker) neverReached() bool {
 	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
 }
 
-// isAlias reports whether b is a working bootstrap address that the pool has not discovered as a broker's advertised
-// address. If discovery is off, every working bootstrap address is an alias.
+// isAlias reports whether b is an extra way into the cluster, such as a load balancer or a port-forward. An alias is a
+// working bootstrap address that discovery has not found in Metadata. With discovery off, every working bootstrap address
+// counts as an alias.
 func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }

@@ -22,9 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits before it repeats either of these:
-//   - A request for a broker's id that an ACL has denied. The wait is long because Kafka logs each denial.
-//   - A [comparison] that found that all bootstrap addresses lead to one cluster.
+// askAgainAfter is how long the pool waits before it repeats a check, in two cases:
+//   - An ACL has denied the request for a broker's id. Kafka logs each denial, so frequent retries would fill its log.
+//   - All bootstrap addresses have turned out to lead to one cluster (see [comparison]).
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
@@ -208,8 +208,9 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers close the connection when asked for their id. So after two failed attempts, acquireIdentified pauses the
-// pool's requests for ids (see [Cluster.IDsPaused]), and makes a last attempt without asking.
+// Some servers close the connection when asked for their node id. So acquireIdentified tries the question on at most two
+// connections. If both fail, the whole pool stops asking brokers for node ids for a while (see [Cluster.IDsPaused]).
+// acquireIdentified then acquires a third connection, and skips the question.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

@@ -39,11 +39,11 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node]. First send ListGroups or
-// ListTransactions to that broker's address, and pass a few of the listed groups or transactional ids as
-// keys. A broker lists only what it coordinates, so the coordinator of those keys is the broker at the other
-// end. For a wrong broker, the error wraps a *[AddressProblem]. If the check is inconclusive, Identify
-// returns nil. You can skip the call if [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node]. The keys must be a few groups or
+// transactional ids from a ListGroups or ListTransactions request to that broker's address. A broker lists only the keys
+// that it coordinates. So looking up their coordinator reveals which broker sent the list. For a wrong broker, the error
+// wraps a *[AddressProblem]. If the check is inconclusive, Identify returns nil. The call is unnecessary if
+// [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyByKeys(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -63,8 +63,9 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// Some Kafka-compatible servers serve every group on every node, so the groups say nothing about a node's id. A
-	// NOT_COORDINATOR response rules out a server of that kind. Without one, don't conclude that this is the wrong broker.
+	// This method assumes that a broker accepts requests only for its own groups. Some Kafka-compatible servers accept every
+	// group on every node, so the id that we found could be any node's. Such servers never return NOT_COORDINATOR. So report
+	// an unexpected id only if this broker has returned that error.
 	if seen.node != expected && !seen.sawNotCoordinator {
 		return kafkawire.NoNode, err
 	}
@@ -128,9 +129,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.sawNotCoordinator = true
 			default:
-				// Give up, and note whether an ACL is the cause. If the cause is a partition that is still loading, the broker's
-				// state may be minutes out of date. Broker 1 could then still serve a key whose coordinator is now broker 2, and
-				// we would mistake broker 1 for broker 2.
+				// Stop trying to identify this broker, because its answers may be unreliable. For example, while broker 1 loads a
+				// partition, its state may be minutes out of date. It could still serve a key that has moved to broker 2, and so
+				// look like broker 2. Also tell the caller whether the error was an ACL denial.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

@@ -13,17 +13,19 @@ import (
 // A firewall may silently drop an idle connection, which then looks open but never delivers a response. This file
 // replaces such connections:
 //
-//  1. Before the first request on a lease, the pool may test the connection with a ping (see [Lease.needsPing]). A
-//     request that is as cheap as a ping serves as the test itself. Ordinary coordinator lookups need no test, because
-//     the service retries a slow lookup on another broker.
-//  2. If the response to the test is late, the pool repeats the test on a new connection. The lease keeps the old
-//     connection if that one responds first (the broker is slow), or if neither responds (the broker is hung).
-//  3. If only the new connection gets a response, it replaces the old one, and the pool closes its other connections to
-//     that broker. The pool also pings the other brokers immediately, because they are probably behind the same firewall.
+//  1. Before the first request on a lease, the pool may ping the broker (see [Lease.needsPing]). If the request itself
+//     is cheap, it acts as the ping. Ordinary coordinator lookups skip this step, because the service retries a slow
+//     lookup on another broker.
+//  2. If the response is late, the pool sends the same ping on a new connection.
+//  3. If the old connection responds first, the broker is just slow. If both connections stay silent, the broker is
+//     hung. In both cases, the lease keeps the old connection.
+//  4. If only the new connection responds, the old connection was dropped. The lease switches to the new connection,
+//     and the pool closes its other connections to that broker. The pool also pings the other brokers immediately,
+//     because they are probably behind the same firewall.
 
-// oldConnGrace keeps the pool from replacing a connection just because the broker was paused. When a response is late, the
-// pool repeats the request on a new connection, and a broker that resumes answers both at about the same time. So after
-// the new connection gets its response, the pool waits this long for the old one.
+// oldConnGrace is a last wait before the pool replaces a silent connection. When a response is late, the pool repeats the
+// request on a new connection. Suppose that the broker was merely paused. On waking up, it responds on both connections at
+// almost the same time. The new connection may win by chance, so the old connection gets this much extra time.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
@@ -133,9 +135,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew looks for a replacement for a connection whose response is late. It repeats the request on a new connection,
-// and returns that connection if it alone gets a response. Otherwise it returns nil. The caller must cancel ctx as soon as
-// the original request ends.
+// tryOnNew repeats a request on a new connection, because the response on the old connection is late. If the new
+// connection responds while the old one stays silent, tryOnNew returns the new connection. Otherwise it returns nil. The
+// caller must cancel ctx as soon as the original request ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {

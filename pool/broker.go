@@ -200,8 +200,9 @@ func (b *broker) whyUnconnected() error {
 		// clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
-		// If a dial is in progress, the case above has left only Unreachable and Timeout errors. Both still describe a broker
-		// that we are trying to reach, so return the error unchanged.
+		// There are two ways to get here. If no dial is in progress, the last error is the latest news. If a dial is in
+		// progress, the last error is Unreachable or Timeout. Such an error only says that the pool hasn't reached the broker,
+		// which is still true.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

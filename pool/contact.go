@@ -30,8 +30,9 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is nil unless the last dial failed. While Worked is false, a hang-up without a response also counts as a
-	// failed dial. The value is the broker's most recent error, so a later request's error can replace the dial's own.
+	// DialError is set if the last attempt to connect failed. It holds the broker's most recent error, whether from that
+	// dial or from a later request. If the broker has never worked (see Worked), hanging up without a response also counts
+	// as a failure to connect.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -75,8 +76,9 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a dial may hang before [Cluster.Lost] reports the broker. To allow for a slow link, twice
-// [Cluster.DialTime] is added to this limit. A dial that has already failed counts without this delay.
+// lostAfter is how long [Cluster.Lost] lets a dial hang before it reports the broker as lost. Slow links need more time,
+// so the full limit is lostAfter + 2 × [Cluster.DialTime]. The limit applies only to dials that are still pending, not to
+// those that have failed.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.

@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
 //
-// A bootstrap address such as a load balancer could lead to any broker of the cluster. It counts as missing as soon as one
-// of those brokers is missing.
+// Suppose that b is a bootstrap address that no broker advertises, such as a load balancer. Any broker in b's own list
+// could then be behind that address. So the result is true if otherList lacks even one broker from b's list.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.
@@ -88,8 +88,7 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 		return !otherList.has(own)
 	}
 
-	// No broker advertises this bootstrap address, so we can't tell which broker is behind it. Check every broker in the
-	// last Metadata response that came from the address.
+	// No broker advertises this bootstrap address, so any broker in its own list could be behind it.
 	for addr := range b.lastBrokerList {
 		if !otherList.has(addr) {
 			return true

@@ -93,9 +93,9 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames renames the settings that a piece of advice mentions, so that the advice matches the error next to it.
-// A program can show its own names for settings such as kafka.brokers (see [Config.SettingNames]). WithSettingNames uses
-// the names of the Cluster that returned err.
+// WithSettingNames makes text use the same setting names as err. A program can rename settings in the pool's errors, for
+// example from kafka.brokers to clusters.prod.brokers (see [Config.SettingNames]). Advice that is printed with such an
+// error should use the new name too. Pass the advice as text, and an error from the Cluster as err.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

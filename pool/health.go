@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. To avoid a broker means to use it only as a last
-// resort. In the table below, "it" stands for the broker, and an indented row is a special case of the row above. "No
-// dial" means that the pool keeps using its open connections to the broker, but opens no new one.
+// This file decides how the pool treats a broker that has a problem. The pool has two measures. An "avoided" broker is
+// used only as a last resort. With "no dial", the pool opens no new connection to the broker, but keeps using the open
+// ones. The table shows what follows each problem, and for how long. An indented row is a special case of the row above.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------

@@ -31,13 +31,13 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// When a broker tells it to, or after 15 seconds without a response, the pool starts over from the bootstrap addresses.
-// Those addresses may lead to another cluster by now. So MaySwitch is true until the pool has found a cluster again. If
-// the pool knows its cluster's id, MaySwitch also gives an early warning, after 7.5 seconds without a response.
+// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those addresses may lead to another cluster by now. So MaySwitch is true in two cases:
+//   - The pool has started over, and has not yet found a cluster.
+//   - The pool may start over soon: it knows its cluster's id, but has had no response for 7.5 seconds.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
-	// Warn well before the pool starts over, because a request that begins now could be retried on another cluster.
+	// After half of rebootstrapAfter, give an early warning. A request that begins now could be retried on another cluster.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil

@@ -98,7 +98,8 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 
-	// With only Metadata v0, even a ping has to fetch all topics, so no Metadata request can cost more than a ping.
+	// Metadata v0 has no way to ask for zero topics. On a connection that is limited to v0, a ping therefore fetches all
+	// topics. Any Metadata request is then as cheap as a ping, so the result is true.
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 

@@ -75,10 +75,11 @@ type oneHandlerKey struct{}
 // ZooKeeper is down, each request that needs ZooKeeper blocks one of these threads. With the returned context, such
 // requests block at most one thread in the whole cluster. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that needs ZooKeeper may go on blocking its thread after its connection is lost. Further ZooKeeper requests
-// that use the returned context are then refused. The refusal ends when a response shows that ZooKeeper works, or when the
-// affected broker leaves the cluster. If the connection was lost before the request became slow (see slowAfter), the
-// refusal lasts at most 30 seconds.
+// Suppose that a request is waiting for ZooKeeper, and its connection breaks. The broker's thread may stay blocked, and a
+// retry could block a second thread. So the pool refuses ZooKeeper requests from this context until one of these happens:
+//   - A response to another caller shows that ZooKeeper works.
+//   - The broker with the blocked thread leaves the cluster.
+//   - 30 seconds pass. This applies only if the request was not yet slow (see slowAfter) when its connection broke.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

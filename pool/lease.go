@@ -142,9 +142,9 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the pool is connected to a clearly faster broker than the lease's. The lease's broker counts as
-// slower if its latency is more than 20% higher. A faster broker doesn't count if the pool ranks it worse, for example
-// because it is hung (see [Cluster.rank]).
+// IsSlower reports whether the lease's broker is clearly slower than some other connected broker. Clearly slower means
+// over 20% more latency, such as 13 ms against 10 ms. The comparison skips brokers with a worse rank than the lease's
+// broker, such as hung ones (see [Cluster.rank]).
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -159,8 +159,8 @@ func (l *Lease) IsSlower() bool {
 	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
 
-		// A broker that hangs keeps the low latency that was last measured for it, and so looks fast. Comparing the ranks
-		// keeps a hung broker from beating a healthy one (see [Cluster.rank]).
+		// A hung broker still looks fast, because its latency was measured before the hang. So skip b if the pool rates it
+		// worse than the lease's broker (a higher [Cluster.rank]).
 		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
 	})
 }

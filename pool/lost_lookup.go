@@ -2,8 +2,9 @@ package pool
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// A SentLookup describes a FindCoordinator request that may be blocked while the broker creates an internal topic in
-// ZooKeeper. See [Lease.ExpectZooKeeper].
+// A SentLookup records where a FindCoordinator request was sent, and for which key type. Such a request can make the
+// broker create an internal topic, and hang if ZooKeeper is down (see [Lease.ExpectZooKeeper]). If no response comes,
+// these fields tell the caller which broker to ask about which topic.
 type SentLookup struct {
 	// Addr is the address of the broker that received the request.
 	Addr    string
@@ -26,9 +27,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 // holds back other requests that need ZooKeeper. A request is returned only after its caller has given up or its
 // connection has been lost.
 //
-// Pass the result to [Cluster.ForgetLookup] to make the pool stop holding requests back. If several slow requests have
-// lost their connections, each may still be blocking a broker thread. Forgetting one would be unsafe, so UnansweredLookup
-// doesn't return any of them.
+// If the broker turns out not to be stuck, pass the returned request to [Cluster.ForgetLookup]. The pool then sends
+// ZooKeeper requests again. If several slow requests have lost their connections, each may still be blocking a broker
+// thread. Forgetting one would be unsafe, so UnansweredLookup returns none of them.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -41,9 +42,10 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup makes the pool stop waiting for a request from [Cluster.UnansweredLookup], so that ZooKeeper requests can
-// resume. Call it only after the broker at lookup.Addr reports that the internal topic for lookup.KeyType exists. Until
-// then, the FindCoordinator request may be blocking a broker thread while the topic is being created.
+// ForgetLookup stops the wait for a FindCoordinator request that [Cluster.UnansweredLookup] has reported. Such a request
+// can block a broker thread while the broker creates an internal topic in ZooKeeper. To avoid blocking more threads, the
+// pool holds back other ZooKeeper requests. ForgetLookup lets them through again. Call it only after the broker at
+// lookup.Addr confirms that the internal topic for lookup.KeyType exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()

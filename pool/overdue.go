@@ -47,8 +47,9 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take. It may be the caller's own request or an earlier one.
 	ZooKeeper bool
-	// Final is true if waiting and retrying won't help. With [OneHandler] or [Config.OneHandler], a caller may block only
-	// one broker thread. A lost request may still be blocking that thread, and time alone can't show that it has finished.
+	// Final is true if waiting and retrying won't help. This happens only with [OneHandler] or [Config.OneHandler], after a
+	// slow request has lost its connection. That request might still be blocking a broker thread, however much time has
+	// passed. A retry could block a second thread, so the pool keeps refusing.
 	Final bool
 
 	text string
@@ -129,9 +130,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 
-	// The timer marks an unanswered request as overdue, which fails the callers queued behind it. Start the timer right away
-	// only if the request needs ZooKeeper. Other requests may be slow just because they are large, so we first wait for
-	// their caller to give up (see [Cluster.awaitResponse]).
+	// When the timer fires, the request counts as overdue, and everyone waiting for the lane gets an error. If the request
+	// needs ZooKeeper, a delay suggests an outage, so the timer starts now. Any other request may be slow just because it is
+	// large. Its timer starts only when its sender gives up (see [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
@@ -225,8 +226,9 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the [lane] for the next request. Pass true if a response has shown that the broker is not blocked. The lane
-// then also forgets earlier lost connections, which would make it refuse requests (see [lane.refusal]).
+// leave frees the [lane] for the next request. After a lost connection, the lane may be refusing requests in case a broker
+// thread is blocked (see [lane.refusal]). Pass true if a response has shown that the broker is not blocked. The lane then
+// forgets the lost connections and stops refusing.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -297,16 +299,17 @@ func (ln *lane) forget(b *broker) {
 	}
 	ln.broker = nil
 
-	// A new request is safe even if it needs ZooKeeper, because Kafka can remove a broker only while ZooKeeper is up.
+	// The lane may be refusing requests in case ZooKeeper is down. But Kafka has just removed b from the cluster, and a
+	// removal needs a working ZooKeeper. So the lane can accept requests again.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
 	}
 }
 
-// closeIfSlow stops the [lane] from waiting for a response that can never arrive. The pool calls it on finding that a
-// firewall has dropped a connection to broker b (see [Cluster.replace]). If the lane has a slow request at b, closeIfSlow
-// assumes that its connection was dropped too, and closes it.
+// closeIfSlow is called when a firewall has silently dropped a connection to broker b (see [Cluster.replace]). Other
+// connections to b may be dead too, and the [lane] would wait forever for a response on one. So closeIfSlow checks whether
+// the lane's current request went to b and is slow (see [lane.isSlow]). If so, it closes that request's connection.
 func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

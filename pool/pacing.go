@@ -32,8 +32,9 @@ func (c *Cluster) giveWay(ctx context.Context) {
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may postpone dialing for a caller, which then waits up to lateAfter for an existing
-// connection. The pool does so only for low-priority callers (see [Yielding]).
+// mayPace reports whether the pool may delay opening a new connection for this caller. The delay keeps too many dials from
+// running at once. Meanwhile, the caller waits up to lateAfter for an existing connection to become free. Only
+// low-priority callers can be delayed (see [Yielding]).
 func (c *Cluster) mayPace(want *Want) bool {
 	// A postponed dial must still finish within AcquireTimeout. So don't postpone if dials are slow or the timeout is short.
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter

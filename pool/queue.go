@@ -52,8 +52,8 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: errClosed()}, nil
 	}
 
-	// Taking an idle connection is fair to the callers in the queue. If any of them could use that connection, the pool
-	// would already have handed it over.
+	// The pool hands a free connection to a queued caller as soon as possible. So a connection that is still idle is of no
+	// use to anyone in the queue. A new caller can take it without jumping the queue.
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
@@ -122,8 +122,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		defer c.mu.Unlock()
 		w.paced = false
 
-		// The pool avoids a broker that has not responded for lateAfter. If the caller is waiting for a broker like that, a
-		// second pass over the queue can give the caller a different one.
+		// The caller may be queued because all connections to the preferred broker are busy. If that broker has been silent
+		// for lateAfter, the pool no longer prefers it. So check again whether another broker can serve the caller.
 		c.serveQueueAt(w.node)
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
@@ -157,8 +157,8 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	}
 	err, isAtLimit := ctx.Err(), c.waitsForYieldingLimit(&w.want)
 
-	// Keep waiting if the caller has low priority, and such callers already hold as many connections as they may (see
-	// [Yielding]). AcquireTimeout doesn't apply to this wait.
+	// Low-priority callers share a limited number of connections per broker (see [Yielding]). If isAtLimit is true, this
+	// caller is waiting for its turn within that limit. It keeps waiting until its context ends, even past AcquireTimeout.
 	if err == nil && isAtLimit {
 		return grant{}, false
 	}
@@ -268,8 +268,9 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 		}
 		rank := c.rank(b, want, now)
 
-		// Only the brokers with the best rank may serve the caller (see [Cluster.rank]), so forget any worse broker picked
-		// earlier. If the best brokers have no idle connection, the caller waits.
+		// A lower rank is better (see [Cluster.rank]), and only the best brokers may serve the caller. So when
+		// the loop finds a better rank, it discards the broker chosen so far. If no broker of that rank has an
+		// idle connection, the caller waits.
 		if rank < best {
 			best, next = rank, nil
 		}
@@ -485,8 +486,7 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether broker b, which has no connection now, might support version v of FindCoordinator. If so, a
 // caller that gets no connection is told that brokers are unreachable, rather than too old. The caller holds c.mu.
 //
-// If the pool has never connected to b, its version is unknown. A broker that is merely down may come back with a version
-// that is new enough, so maySupport returns true for it.
+// The pool learns a broker's FindCoordinator versions only by connecting to it.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	// The dial in progress may yet show that the broker's version is new enough.
 	if b.dialing > 0 {
@@ -497,8 +497,9 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
-	// The version is unknown, so return true if b looks like a cluster member that is just down. An address that failed with
-	// a TLS or SASL error doesn't qualify, nor does one that Metadata omits.
+	// We have never connected to b, so we don't know its FindCoordinator versions. If b is a cluster member that is down, it
+	// might support v when it comes back. An address that Metadata omits doesn't count as a member. An address that failed
+	// with a TLS or SASL error doesn't count as down.
 	kind := KindOf(b.whyUnconnected())
 	mayBeMember := b.discovered || c.discovered == 0
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
@@ -530,7 +531,8 @@ func (c *Cluster) notListed(want *Want) error {
 // mayDial reports whether a new dial to b may start now. It enforces MaxConnectionsPerBroker and the backoff
 // after failed dials.
 //
-// Dials to a broker that is down or hung can take long, so mayDial also keeps them from piling up.
+// A dial can take a long time if b is down or hung. Starting more dials would then only add to the stuck ones. So while a
+// dial to b is in progress, another may start only in the cases below.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 

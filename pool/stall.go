@@ -17,9 +17,9 @@ type stall struct {
 	connections int   // how many connections have timed out since then
 }
 
-// minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. One is
-// not enough, because a firewall may have started dropping packets just after it opened. Two rule out the firewall, which
-// would have kept the second connection from opening.
+// minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. The
+// first connection might time out because a firewall has just begun to drop packets. But that firewall would also keep a
+// second connection from opening. So if a second connection opens and times out, the broker is to blame.
 const minStalledConnections = 2
 
 // noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection

@@ -40,8 +40,10 @@ type BrokerStatus struct {
 	StateSince time.Time
 	// Reachable reports whether State is BrokerUp.
 	Reachable bool
-	// Admitted reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
-	// If the broker doesn't offer Metadata, a successful dial is enough.
+	// Admitted reports whether the broker has ever shown that it will serve the pool. Any one of these is enough:
+	//   - The broker accepted the pool's login.
+	//   - The broker answered a request other than ApiVersions.
+	//   - A dial succeeded, and the broker doesn't offer Metadata, which the pool would use as a test request.
 	Admitted bool
 	// FindCoordinator is the FindCoordinator version that the newest connection uses, and FindCoordinatorRange is the
 	// range that the broker offers. Both are nil before the first connection.
@@ -101,9 +103,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns an entry for each discovered broker, and for each bootstrap address that no broker advertises. So a
-// broker appears twice if a bootstrap address is an alias for it. If several brokers advertise the same address, each gets
-// a copy of that address's status, but only the first copy counts the connections.
+// Brokers returns an entry for each discovered broker, and for each bootstrap address that no broker advertises. For
+// example, a broker that advertises kafka-1:9092 appears twice if the bootstrap address localhost:9092 also leads to it.
+// Several brokers can advertise the same address, and their entries then show the same status. Open, Idle and InUse are
+// zero in all but the first of those entries.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

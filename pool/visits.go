@@ -66,7 +66,8 @@ type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 // visitRound makes one pass over the bootstrap addresses, to find out whether they still lead to our cluster. It skips the
 // addresses that need no check now (see [Cluster.beginVisit]).
 //
-// The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
+// The queue argument lists the bootstrap addresses in the order to check them. visitRound moves each address that it
+// checks to the back of the queue. It returns the reordered queue for its next call, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
 	var round roundState
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
@@ -175,9 +176,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
 
-	// Record the broker list only if we don't know yet which cluster this address leads to. A load balancer can send each
-	// check to a different broker, so sooner or later we could get a stale list. Comparing it with other lists could make a
-	// healthy broker look cut off from the controllers (see cutoff.go).
+	// The broker list is recorded only if we don't know yet which cluster this address leads to. Behind a load balancer,
+	// each check can reach a different broker. Recording every list would sooner or later pick up a stale one. That could
+	// make a healthy broker look cut off from the controllers (see cutoff.go).
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

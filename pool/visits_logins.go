@@ -20,11 +20,15 @@ import (
 const (
 	// firstLoginPause follows the first refusal. It is short, because Kafka may simply not have received a new password yet.
 	firstLoginPause = 2 * time.Minute
-	// secondLoginPause follows the second refusal. It is long enough for the account's count of failed logins to reset. Two
-	// failures alone would not lock the account, but another coordsvc instance may be failing too.
+	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing
+	// with the same account, and together they could reach five failures. So this wait exceeds the 30 minutes
+	// after which the count resets.
 	secondLoginPause = 32 * time.Minute
-	// longLoginPause is the wait after the third refused login, and after each later one. It can also apply from the first
-	// refusal, for example if no login at the address has ever worked (see [logins.beginPause]).
+	// longLoginPause is the longest wait before the pool checks the address again. It follows a refused login in three cases
+	// (see [logins.beginPause]):
+	//   - A wait of secondLoginPause or longer has ended, and the login is still refused.
+	//   - No login at this address has ever worked.
+	//   - The refusal came from a token endpoint, a KDC or AWS.
 	longLoginPause = 2 * time.Hour
 )
 

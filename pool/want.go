@@ -70,8 +70,9 @@ func (w *Want) accepts(b *broker) bool {
 // prefers reports whether b is the better choice of two brokers with the same rank (see [Cluster.rank]). A broker outside
 // w.Avoid beats one that is listed there. Otherwise the less busy broker wins; pass true for lessBusy if b is less busy.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
-	// A retry should go to a new broker, so w.Avoid lists the ones already tried. [Cluster.rank] ignores that list for
-	// unhealthy brokers. Checking it here lets the retry move on even if all brokers are unhealthy.
+	// w.Avoid lists the brokers that the caller has already tried. Among healthy brokers, [Cluster.rank] already puts the
+	// untried ones first. But all unhealthy brokers have the same rank, tried or not. This check makes a retry prefer an
+	// untried broker even if all brokers are unhealthy.
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
 	}

@@ -23,13 +23,13 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
 // not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
-//   - Together, they may hold three quarters of MaxConnectionsPerBroker at each broker (3 of 4, for example), and at
-//     least one connection. Further low-priority callers wait for a free connection until their context ends.
-//   - Low-priority callers queue behind all ordinary callers. Their queue has its own limit: MaxWaiters, plus another
-//     MaxWaiters for every full 100 brokers.
-//   - An ordinary caller may find all of a broker's connections held by low-priority callers or by the pool itself. After
-//     half a second, or AcquireTimeout if shorter, the pool may abort a low-priority request to make room. That request
-//     fails with an error of kind [Exhausted].
+//   - Low-priority callers share three quarters of MaxConnectionsPerBroker at each broker, but at least one connection.
+//     With a maximum of 4, for example, three can hold a connection. A fourth waits for its turn until its context ends.
+//   - They queue behind all ordinary callers, and have a separate queue limit. The limit is MaxWaiters for up to 99 brokers,
+//     twice that for 100 to 199, and so on.
+//   - The pool may abort a low-priority request to free a connection for an ordinary caller. This happens only if
+//     low-priority callers or the pool itself hold all of the broker's connections. The ordinary caller first waits half a
+//     second, or AcquireTimeout if shorter. The aborted request fails with an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
