@@ -31,14 +31,14 @@ var (
 // proveAge finds out whether a server ignored ApiVersions because it is older than Kafka 0.10. It returns the ApiVersions
 // version to use with the server, or noAPIVersions if the server is that old.
 //
-// The test is a Metadata v1 request, to which only an old server sends a v0 response (see ageProof). Testing with
-// FindCoordinator instead would be unsafe, because that request can create a topic.
+// To tell old from new, proveAge sends a Metadata v1 request. An old server ignores the requested version, and responds in
+// the v0 format (see ageProof). FindCoordinator would be an unsafe choice for this check, because it can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 
-	// First check with Metadata v0 that the server is up. An old server may hang up on the Metadata v1 request below, and
-	// that alone would look like an outage.
+	// An old server may hang up on Metadata v1, but so may a server that is going down. To tell them apart, first send
+	// Metadata v0, which even an old server answers.
 	if _, err := c.Brokers(ctx); err != nil {
 		return 0, asNotKafka(err)
 	}
@@ -77,8 +77,8 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 // noAPIVersions, which the Dialer remembers for longer.
 func (n *negotiation) guessPseudoVersion() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
-		// Requests to this server time out, so each negotiation delays lookups by seconds. The previous negotiation also found
-		// the server to be old, so choose the result that the Dialer remembers longer.
+		// This server seemed older than Kafka 0.10 in the previous negotiation too. Each negotiation delays lookups by
+		// seconds, because requests to this server time out. So return noAPIVersions, which the Dialer remembers longer.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions
@@ -100,8 +100,8 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 		return nil
 	}
 
-	// The response is not the v1 response that we asked for. If it is valid as v0, the broker is older than Kafka 0.10.
-	// Check the topics too, or a damaged v1 response could pass as v0.
+	// We asked for v1 and got something else. If the response parses as v0, the broker is older than Kafka 0.10. Parsing
+	// only the broker list could let a damaged v1 response pass as v0. So also parse the topics, and discard them.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

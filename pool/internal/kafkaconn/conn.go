@@ -122,9 +122,9 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns the start time of the connection's last wait for a response. Time during which the broker throttles us is
-// not part of the wait. The second result is how long the wait had lasted when a read or write failed. Without a failure,
-// that result is 0.
+// Waited describes the connection's last wait for a response. The first result is when the wait began. If the broker was
+// throttling us, the wait begins when the throttling ends. The second result is the time from that start until a read or
+// write failed. It is 0 if nothing has failed.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because

@@ -41,8 +41,9 @@ const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 
-	// An error of type [Causes] combines several attempts. A hang-up among them may belong to an earlier request, so we
-	// could return the wrong API.
+	// A hangUpError records the API of the request on which the peer hung up. But a [Causes] error holds the errors of
+	// several attempts. Its hangUpError could be from an earlier request, with a different API. So report no hang-up for
+	// such an error.
 	if !closed || errors.As(err, new(Causes)) {
 		return 0, false
 	}

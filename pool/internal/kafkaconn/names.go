@@ -28,9 +28,8 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike rewrites a piece of advice so that it matches the error next to it. [Config.NamedError] may have replaced
-// setting names in err, such as kafka.brokers, with the names that the user wrote. NamedLike makes the same replacements
-// in the advice.
+// NamedLike makes text use the same setting names as err. For example, [Config.NamedError] may have changed kafka.brokers
+// in err to clusters.prod.brokers, because the user wrote that. NamedLike then makes the same change in text.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

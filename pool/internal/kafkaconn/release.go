@@ -25,10 +25,10 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers identifies each Kafka release by a request version that the release introduced, such as Fetch v13 in
-// Kafka 3.1. The oldest release comes first. Kafka 3.3 and 3.4 offer the same versions, so they share an entry. An API
-// that a broker forwards to the controller makes a poor marker, because the broker offers only the versions that the
-// controller supports too.
+// releaseMarkers lets us guess a broker's Kafka release from the request versions that it offers. For example, Fetch v13
+// first appeared in Kafka 3.1. The rows go from oldest to newest. Kafka 3.3 and 3.4 offer the same versions, so they share
+// a row. For a new row, avoid APIs that brokers forward to the controller. With an older controller, a broker doesn't
+// offer the newest versions of those APIs.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

@@ -247,9 +247,10 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// If the broker has asked for a client certificate, two errors that don't mention a certificate still point to it:
-	//   - OpenSSL and Java send "handshake failure" if the certificate is missing.
-	//   - Go reports a "local error" if it can't decrypt the alert, which Java 17 encrypts with outdated keys.
+	// A broker that asks for a client certificate sends a TLS alert if it gets no acceptable one. The resulting error doesn't
+	// always contain the word "certificate":
+	//   - OpenSSL and Java report a missing certificate as "handshake failure".
+	//   - Java 17 encrypts its alert with outdated keys. Go can't decrypt that alert, and reports a "local error" instead.
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

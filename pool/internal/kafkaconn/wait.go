@@ -72,8 +72,9 @@ func (c *Conn) AwaitResponse() error {
 			return err
 		}
 		_, err := io.ReadFull(c.nc, make([]byte, 1))
-		// The context of the last exchange may have ended, and its callback c.interrupt may run late. The callback sets a
-		// deadline in the past, which makes the read time out. Such a timeout says nothing about the broker, so keep waiting.
+		// We cleared the deadline above, but the read can still time out. When a caller gives up, c.interrupt sets a deadline
+		// in the past from another goroutine. That can happen just after we cleared the deadline. The broker may still
+		// respond, so read again after a timeout.
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
@@ -139,8 +140,8 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
 
-	// A missing SASL login is not the only reason for a hang-up: a proxy may block the request's API. So blame SASL only if
-	// every client needs that API (see [IsEssential]).
+	// The hang-up could also come from a proxy that blocks certain APIs. But a proxy has to allow the APIs that every client
+	// needs, such as Metadata (see [IsEssential]). So only a hang-up on one of those APIs suggests a missing SASL login.
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
