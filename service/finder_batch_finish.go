@@ -99,8 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, so save its error in case the call runs out of time. If this batch was slow (b.hedged), a
-		// newer attempt may already have saved an error. Only an error from Kafka itself is worth saving over that one.
+		// The key will be retried, but the call may run out of time first. So save this error as a provisional result. If
+		// b.hedged is true, this batch was slow and its keys have already been resent. The newer attempt may have saved its
+		// own error. In that case, save this batch's error only if it came from Kafka itself.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -117,8 +118,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Blame this key only if it had the failed request to itself. With one request per key (b.single), the failed request
-		// is the first unanswered one. The broker may never have read the later ones.
+		// A key gets the blame only if it was the only key in the failed request. That is true in a batch of one key. With
+		// b.single, the batch sends one request per key, without waiting for responses in between. Then only the first
+		// unanswered key is blamed, because the broker may never have read the later requests.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -19,17 +19,18 @@ import "time"
 // open until the last waiting call reaches its deadline, or for minExchange if that is longer. RequestTimeout is the upper
 // limit in both cases.
 //
-// Take a call with a timeout of 5 s. If its broker still answers other requests, the Finder resends the keys at the
-// halfway point, after 2.5 s. If the broker is completely silent, the Finder resends them after only 1 s (maxHedge).
+// For example, suppose that a call has a timeout of 5 s, and the cluster has several brokers. If the first broker is
+// completely silent, the keys go to another broker after 1 s (maxHedge). If the first broker still answers other requests,
+// the Finder waits 2.5 s, half of the timeout.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange protects healthy connections from calls with short deadlines. The pool closes a connection whose request
-	// times out, so a batch waits this long for a response even if its calls give up sooner. RequestTimeout and
-	// [pending.isolate] can still shorten the wait.
+	// minExchange is how long a batch waits for a response even if its calls give up sooner. The pool closes a connection
+	// when a request on it times out. Without this minimum, a call with a 1 ms deadline could close a healthy connection. A
+	// shorter timeout from RequestTimeout or [pending.isolate] takes precedence.
 	minExchange = time.Second
 )
 
@@ -111,8 +112,9 @@ func (b *batch) sendElsewhere() {
 	retried := 0
 	for _, l := range b.lookups {
 		if l.wanted() {
-			// New calls can join any queued lookup, so queue a copy, which has not been sent yet. The original is already in
-			// flight, and its response could be stale for a call that begins now.
+			// A call must not get the response to a request that was sent before the call began. The original lookup has already
+			// been sent. If we put it back in the queue, new calls could join it and get that older response. So put an unsent
+			// copy in the queue instead.
 			p.addAgain(l.copyForResend(b.lease.Addr(), brokers))
 			retried++
 		}

@@ -13,19 +13,19 @@ import (
 // connections. Their batches shrink with each loss, for example from 64 keys to 8 and then to 1. A valid response for a
 // key, however late, clears the suspicion.
 //
-// While a suspect is in flight, new calls for that key wait until its batch has ended. Otherwise each new call would
-// put the bad key into a batch with good keys again.
+// Suppose that the Finder is retrying a suspected key, and a new call asks for the same key. Sending it in an ordinary
+// batch could make the good keys in that batch fail too. So the new call waits until the retry has ended.
 
 const (
 	// suspectAfter is how many requests in a row for a key must get no valid response before the Finder suspects that the
 	// key is the cause.
 	suspectAfter = 2
-	// splitFactor is the factor by which a batch of suspects (keys that may be breaking their requests) shrinks when it gets
-	// no valid response. For example, 80 such keys are retried in batches of at most 10.
+	// splitFactor controls how fast the Finder narrows down a bad key. Suppose that a batch of 80 suspected keys gets no
+	// valid response. The Finder divides 80 by splitFactor, and retries the keys in batches of at most 10.
 	splitFactor = 8
-	// minSuspectTimeout and maxSuspectTimeout bound the timeout for retrying suspects (see [suspicion]). Their batches run
-	// one at a time, so a long timeout would let one bad key hold up all the others. The timeout therefore starts short. It
-	// doubles when a batch times out without any response, because the brokers may just be slow.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout for a batch of suspected keys (see [suspicion]). Only one
+	// such batch runs at a time. While a bad key makes its batch hang, the other suspected keys must wait. So the timeout
+	// starts short. But the brokers may just be slow, so the timeout doubles when a batch times out without any response.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder starts to back off (see
 	// [isolation.pause]).
@@ -75,8 +75,9 @@ func timeoutAfter(took time.Duration) time.Duration {
 
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
-// The requests may have failed only because the brokers are slow, so a recent slow response extends the timeout, up to
-// maxSuspectTimeout. Timing out too early would close a working connection, and make the pool avoid a healthy broker.
+// The keys might be fine, and the brokers just slow. A short timeout would then close a working connection, and make the
+// pool avoid a healthy broker. So timeoutFor checks whether a slow response has arrived since these keys began to fail. If
+// so, it allows more time, up to maxSuspectTimeout.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -84,8 +85,9 @@ func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	return s.timeout
 }
 
-// pause returns how long to delay the next batch of suspects (keys that may be breaking their requests). The result is 0
-// until several such batches have failed in a row, which suggests that the brokers are at fault rather than the keys.
+// pause returns how long to wait before sending the next batch of suspected keys (see [suspicion]). At first the result is
+// 0, so the search for a bad key goes quickly. But several failed batches in a row suggest that the brokers are in
+// trouble. The Finder then backs off.
 func (s *isolation) pause() time.Duration {
 	if s.failures < failuresBeforePause {
 		return 0
@@ -119,9 +121,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back while it retried l, a
-// possibly bad key. Call it whenever l won't be retried in isolation again. Otherwise those calls would be
-// stranded. The caller holds Finder.mu.
+// stopHolding releases the calls that are waiting behind the lookup l. While l is retried in isolation, new calls for its
+// key are held back (see [pending.isolate]). stopHolding queues an ordinary lookup for those calls. Call it whenever l
+// won't be retried in isolation again, or the calls would be stranded. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -184,8 +186,10 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 func (b *batch) addBadKeyHint(lost []*lookup) {
 	l := lost[0]
 
-	// Blame the key only if it was alone in the request, and has failed before. Brokers must also have answered other keys
-	// since its first failure, or else they could be at fault.
+	// Blame the key only if all of these hold:
+	//   - It was the only key in the failed request.
+	//   - It has failed before.
+	//   - Other keys have been answered since this key first failed, which shows that the brokers work.
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
 	if isolated {
 		blamed := *b.results[b.answered].Err // a copy, because the results of other keys may point to the same error
@@ -194,9 +198,9 @@ func (b *batch) addBadKeyHint(lost []*lookup) {
 	}
 }
 
-// adapt uses the finished batch b to tune the retries of suspects (see [isolation]). Slow responses lengthen their
-// timeout, and repeated failures add a backoff. Pass b's error only if one bad key could have caused it (see
-// breaksRequests), and otherwise pass nil.
+// adapt updates the timing for retries of suspected keys (see [isolation]) after batch b has finished. If b was slow,
+// later retries get a longer timeout. If the retries keep failing, they get a backoff. The argument loss is b's error if a
+// bad key could explain it, as with a closed connection. Otherwise loss is nil.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

@@ -98,9 +98,11 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns the lookups for the next batch to the given broker, from the queue whose turn it is. The batch
-// is full when it has limit lookups, or when its keys reach maxBatchBytes. A lookup stays in the queue if it has already
-// tried this broker, or if it needs a smaller batch because its requests keep getting lost (see suspicion.atMost).
+// take removes and returns the lookups for the next batch to the given broker. Batches alternate between the short and the
+// long queue (see [line]). A batch is full when it has limit lookups, or when its keys reach maxBatchBytes. Two kinds of
+// lookups are left for a later batch:
+//   - Those that have already tried this broker.
+//   - Those that need a smaller batch, because the key may be causing failures (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -77,8 +77,9 @@ func (p *pending) add(c *findCall) {
 	p.dispatch()
 }
 
-// joinable finds an unsent lookup that a new call can join, so that calls for the same key share one request. The lookup
-// is nil if the key has none. The second result is the queue in which the key belongs.
+// joinable lets calls for the same key share one request. If a lookup for the key is waiting to be sent, joinable returns
+// it. Otherwise the first result is nil. The second result is the key's queue: p.suspects if the key may be causing
+// failures, and otherwise p.fresh.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -114,9 +115,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues the lookups for a retry after a backoff, without blocking the caller. During the backoff,
-// a new call for an ordinary key gets a lookup of its own. A new call for a key that [pending.isolate] is
-// holding back waits for the retry.
+// addLater queues the lookups for a retry after a pause, without blocking the caller. During the pause, a new call for one
+// of the same keys gets its own lookup. But if [pending.isolate] is holding that key back, the call waits for the retry.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -221,16 +221,19 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns how many keys [pending.capacity] should divide among the connections. It counts the queued keys,
-// and sometimes the keys in flight too. The caller holds Finder.mu.
+// keysToSpread returns the total that [pending.capacity] divides by the number of connections to get a batch size. The
+// total always includes the queued keys. On a slow link, it also includes the keys in flight, unless another broker is
+// clearly faster. The caller holds Finder.mu.
 //
-// The choice affects the batch sizes. With 100 keys and 4 connections, counting the keys in flight gives every batch 25
-// keys. Without them, each batch takes a quarter of what is left in the queue, so the batches shrink.
+// For example, suppose that there are 100 keys and 4 connections. If the keys in flight are counted, the total stays at
+// 100, and every batch gets 25 keys. If only the queued keys are counted, the total drops with each batch. The batches
+// then get 25 keys, 19 keys, 14 keys, and so on.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 
-	// Use shrinking batches if the link is fast or this broker is slower than another. Small batches leave fewer keys
-	// waiting for a slow broker, and on a fast link the extra round trips cost little.
+	// If we count only the queued keys, the batches get smaller as the queue empties. Smaller batches leave fewer keys
+	// waiting for a slow broker, but need more round trips. That is worth it if round trips are cheap, or if this broker is
+	// slower than another.
 	if lease.Latency() < fastLink || lease.IsSlower() {
 		return from.queued
 	}

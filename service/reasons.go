@@ -176,9 +176,9 @@ func meaning(code kafkawire.ErrorCode) string {
 	return ", which coordsvc does not know"
 }
 
-// contractOf returns the [Contract] for an error from the pool, that is, the status codes and the message that a client
-// gets. If the error's own text already gives the cause and advice, contractOf clears Contract.Happened and Contract.Do.
-// Their general wording would only distract.
+// contractOf returns the [Contract] for an error from the pool. A Contract holds the status codes and a generic message
+// for the client. Some errors already explain their cause and give advice. For these errors, the generic message would
+// only distract, so it is left empty.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
 	c.Do = pool.WithSettingNames(e, c.Do)

@@ -22,8 +22,8 @@ const (
 // brokers and partitions. When ListKeys reads a newer list from Kafka, all callers that share the slot continue with the
 // newer list (see [keptListings.keep]).
 //
-// A later page must never have older data than the caller's first page. So ListKeys always reads from Kafka for a first
-// page, and puts the slot's random id in the page token. Only a caller whose token has that id is served from the slot.
+// A later page must never have older data than the caller's first page. So ListKeys reads each first page from Kafka, and
+// puts the slot's random id in the page token. A later page is served from a slot only if the token has that slot's id.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

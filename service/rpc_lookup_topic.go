@@ -64,8 +64,9 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse returns a failed result for each key of the query. The error is e, unless the map "denied" has a Kafka error code
-// for the key. The metrics count these keys like keys that the Finder has looked up.
+// refuse returns a failed result for each key of the query. If the map "denied" has a Kafka error code for a
+// key, the key fails with that code. Any other key fails with e. The metrics record these results just as
+// they would after a real lookup.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {
