@@ -70,8 +70,9 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata confirms that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if
-// it can't tell, so that [Inspector.Unidentified] still advises the user to grant that permission.
+// mayDescribeConfigs reports whether coordsvc has the DESCRIBE_CONFIGS permission on CLUSTER. Kafka can list a client's
+// permissions in the Metadata response. If that list is unavailable, mayDescribeConfigs assumes that the permission is
+// missing. [Inspector.Unidentified] then advises the user to grant it.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

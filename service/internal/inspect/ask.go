@@ -89,8 +89,9 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. It starts one more copy
-// of the request after each interval, until maxCopies are running or one of them has succeeded or failed.
+// askHedged is like [askAny], but the caller chooses how soon to try more brokers when one is slow. With an interval of 1s
+// and a maxCopies of 3, requests start at 0s, 1s and 2s. The first success wins. Each request does its own retries. Once a
+// request gives up, no new ones start.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

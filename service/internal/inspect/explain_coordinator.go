@@ -30,9 +30,9 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators handles the keys with the finding PartitionsChanged, whose coordinator doesn't lead the partition
-// that coordsvc computed for the key. It asks that coordinator whether it serves the key anyway, and stores the answer in
-// [Explanation.AtCoordinator].
+// askOtherCoordinators takes a second look at each key diagnosed as [PartitionsChanged]. A key's coordinator should be the
+// leader of the key's partition, but FindCoordinator has named another broker. The key may work anyway, so
+// askOtherCoordinators asks that broker. It stores the result in [Explanation.AtCoordinator].
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -133,14 +133,16 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 // probeAll finds out whether a coordinator serves the keys, and records each result in Explanation.Finding. Where Kafka
 // offers no suitable request, probeAll checks only that the broker responds, and sets Explanation.OnlyPinged.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// A request about a share partition can time out merely because a commit is pending, so a healthy broker could look
-	// hung. For share partitions, send a ping instead of asking about the keys.
+	// A share coordinator doesn't answer a question about a key until its own earlier writes have been
+	// replicated. If a follower is slow, the request can time out, and a healthy coordinator looks hung. So
+	// for share keys, only ping the broker.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}
 
-	// A coordinator loads and serves whole partitions, so one key's answer often holds for its whole partition. Ask about
-	// one key per partition first, and then about any keys that are still undecided.
+	// Start by asking the coordinator whether it serves one key from each partition. An answer such as "still loading"
+	// applies to all keys of that partition. An answer such as "not authorized" applies only to the one key. In that case, a
+	// second round asks about the partition's other keys.
 	var first []*Explanation
 	byPartition := map[int32][]*Explanation{}
 	for _, e := range all {

@@ -44,8 +44,9 @@ func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, k
 		return found, nil
 	}
 
-	// Every attempt failed, but a broker may have returned results that we set aside to try another broker. Use the latest
-	// of those, because a result for each key is more useful than a single error for the whole call.
+	// Above, we rejected any response with a doubtful result, in the hope that another broker would do better.
+	// None did, so use the last rejected response after all. It has a result for each key, which is more
+	// useful than one error for the whole call.
 	if last := doubtful.Load(); last != nil {
 		return *last, nil
 	}

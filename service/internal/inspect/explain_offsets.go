@@ -39,9 +39,10 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets helps to find the groups of one coordinator that an open transaction is blocking. An offset is "pending"
-// until the transaction that wrote it ends, and consumers must wait for it. For each group, the map holds the last
-// committed offset of each partition that looks blocked, so that the next check can detect progress.
+// pendingOffsets tracks groups that may be stuck behind an open transaction. An offset written in a transaction is
+// "pending" until the transaction ends, and consumers must wait for it. For each group and blocked partition, the map
+// holds the last committed offset. If that offset has changed by the next check, the partition is making progress. Each
+// coordinator has its own map.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {

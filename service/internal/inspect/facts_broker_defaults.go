@@ -51,12 +51,12 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
 
-// beginOwnDefaults starts to read min.insync.replicas from the broker configs of the brokers that have responded so far.
-// The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
-// did not report one.
+// beginOwnDefaults asks brokers for their default min.insync.replicas in the background. The returned function waits for
+// the values and returns them by node id, with 0 meaning unknown.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection if they are asked for broker configs. The pool already makes that
-	// request to learn a broker's node id. So ask only the brokers that the pool has identified, which should tolerate it.
+	// Some Kafka-compatible servers close the connection when asked for broker configs. The pool identifies a broker by
+	// reading the node id from those same configs. So an identified broker has already handled this request once. Ask only
+	// those brokers.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -106,11 +106,11 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 }
 
 // highestDefault returns the highest default min.insync.replicas among the given brokers. Defaults can differ during a
-// rolling restart, and a partition's leader applies its own default. Each broker is asked for the configs of the given
-// topic, which must inherit the setting so that the response shows the default.
+// rolling restart, and a partition's leader applies its own default. Pass a topic that doesn't set min.insync.replicas.
+// When asked for that topic's configs, each broker then fills in its own default.
 //
-// The result notSeen is set if a broker seems to be up, but the request for its default fails. A broker that is down or
-// that denies access doesn't set notSeen.
+// A broker may seem to be up, and still fail the request for the topic's configs. The second result, notSeen, then holds
+// the reason. Brokers that are down or that deny access are left out of notSeen.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		// Send a small request first, to tell a broker that is down from one that only fails to return configs.

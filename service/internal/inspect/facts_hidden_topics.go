@@ -20,11 +20,12 @@ type Visibility struct {
 	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
 	// proves nothing.
 	Unlisted Cause
-	// Likely means that coordsvc probably sees all topics, although the search for hidden ones was incomplete. coordsvc
-	// seems to have a wildcard permission for topics, so only a DENY ACL could hide one.
+	// Likely is true if coordsvc probably sees every topic. It is a guess, made when the search for hidden topics is
+	// incomplete. Kafka let coordsvc describe a random topic name, which suggests an ACL that allows all topics. A DENY ACL
+	// would override that permission, so a topic could still be hidden.
 	Likely bool
-	// NoACLs means that the search for hidden topics was incomplete, and that the brokers don't support Kafka's ACL APIs.
-	// Any hidden topics would then be due to another kind of authorization.
+	// NoACLs is true if the brokers don't support Kafka's ACL APIs. Such brokers may still hide topics through another kind
+	// of authorization. coordsvc fills in this field only if the search for hidden topics was incomplete.
 	NoACLs bool
 }
 

@@ -34,14 +34,14 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether the cluster may have a broker that is absent from Metadata right now, and so could come back
-// if the caller waits.
+// MayReturn reports whether an absent broker might rejoin the cluster. It returns false only if there is no sign of any
+// broker besides those in Metadata. ok-to-stop uses the result to decide whether to advise waiting.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 
-	// A node that Metadata omits may be a broker if it has replicas or observes the controller quorum. So may a voter that
-	// is down or lagging, because a KRaft node can be both controller and broker. If the quorum request failed, we can't
-	// rule out an absent broker.
+	// Three kinds of nodes could be absent brokers: replica hosts, quorum observers, and voters that are down or lagging.
+	// Voters count because a KRaft node can be both controller and broker. Return true if Metadata omits any such node. Also
+	// return true if the quorum request failed, because we then can't tell.
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
 }
 

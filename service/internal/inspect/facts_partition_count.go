@@ -126,8 +126,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 	return s
 }
 
-// onlyForBrokers is the Cause for a check that needs CLUSTER_ACTION. Its text doesn't suggest granting that ACL, because
-// the ACL would let coordsvc read every record.
+// onlyForBrokers is the reason to show when coordsvc can't run a check because it lacks CLUSTER_ACTION. That permission is
+// meant for brokers, which need it to replicate data. With it, coordsvc could read every record. So the text doesn't ask
+// the user to grant it.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a function that asks one broker for the coordinators of s.keys. The shared flag *allowed remembers

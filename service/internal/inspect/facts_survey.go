@@ -123,8 +123,8 @@ func (s *Survey) addLoading(topic *Topic) {
 func (s *Survey) discardProbeResults(topic *Topic) {
 	clear(topic.Responses)
 
-	// The transaction topic has a second false alarm to remove. After its partition count changes, a coordinator may keep
-	// reporting that it is loading.
+	// After the partition count changes, a transaction coordinator may keep claiming to be loading. The loop below removes
+	// these false alarms from s.Loading. Other kinds of coordinators need no more cleanup.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}

@@ -216,9 +216,10 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted double-checks the topics that the given map marks as deleted, because a new topic also
-// looks deleted to a broker that hasn't heard of it yet. It requests their configs from the broker whose
-// Metadata listed them, and updates the map.
+// confirmDeleted checks whether the topics marked as deleted are really gone, and updates the map. A broker reports
+// "unknown topic" both for a deleted topic and for one that it hasn't heard of yet. The broker that provided the snapshot
+// s did know these topics, so confirmDeleted asks it for their configs. If it also reports "unknown topic", the topic has
+// been deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

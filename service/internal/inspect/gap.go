@@ -44,12 +44,12 @@ const (
 type Cause struct {
 	Text       string
 	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
-	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
-	// the field Final is set.
+	// Failed means that something went wrong during the check, such as a timeout or a broken connection. Trying again may
+	// then help, unless [Cause.Final] is set.
 	Failed bool
-	// Overdue reports that a request may be stuck inside a broker, so a longer timeout is unlikely to help (see
-	// [pool.OverdueError]). In that case, the field ZooKeeper is also set if a ZooKeeper outage is the likely cause. The
-	// field Final is also set if retrying later won't help.
+	// Overdue means that a request may be stuck inside a broker (see [pool.OverdueError]). A longer timeout is then unlikely
+	// to help. The other two fields apply only to an overdue request. ZooKeeper means that a ZooKeeper outage is the likely
+	// cause. Final means that retrying later won't help either.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

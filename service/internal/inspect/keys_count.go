@@ -70,8 +70,9 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	// reading those would be a data race.
 	servesMadeUpKey := func(node int32) bool { return topic.partitionsWithResponse(node, partitions.Serves) != nil }
 
-	// If ACLs let coordsvc describe even a made-up transactional id, they probably have a wildcard for all ids. Without that
-	// evidence, check whether ACLs hide some keys from the count.
+	// ACLs can hide keys from the count, and HiddenKeys checks for that. For transactional ids, we may already know the
+	// answer. Only a wildcard ACL is likely to cover an id that we made up. So if a broker has accepted such an id, assume
+	// that all ids are visible.
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
@@ -99,8 +100,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// While leaders are moving, a broker can list a key whose partition has a different leader in our Metadata. Such keys
-		// are left out of the partitions' totals, so tell the user how many there are.
+		// Suppose that broker 1 lists a key, but our Metadata says that broker 2 leads the key's partition. That can happen
+		// while leaders are moving. We leave such a key out of the partition's total. Count these keys in "elsewhere", so that
+		// we can tell the user.
 		elsewhere := 0
 		for i := range of.List {
 			// Ignore a key whose partition has no leader, because [Topic.Leaderless] reports that partition to the user.
@@ -133,7 +135,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
-		// Even if all brokers are up, a partition can stay leaderless for a moment after its broker has started.
+		// Collect the leaderless partitions, whether or not any broker is down. When a broker starts, it takes a moment to
+		// become the leader of its partitions. Until then, they may have no leader.
 		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
 			indexes = append(indexes, p.Index)
 			disks = insertAll(disks, p.OnFailedDisk)
@@ -186,8 +189,9 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a [Gap] for keys of this topic that coordsvc could not list. The qualifier says which keys. For example,
-// for __consumer_offsets, the qualifier "of broker 2" gives the Fact "groups of broker 2".
+// keysGap builds the [Gap] that tells the user that some groups or transactional ids could not be listed. The gap's text
+// starts with "groups" or "transactional ids", depending on the topic. The qualifier follows. For example, "of broker 2"
+// yields the text "groups of broker 2".
 func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"

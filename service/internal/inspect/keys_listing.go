@@ -26,9 +26,10 @@ type Listing struct {
 	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
 	Gaps  []Gap
-	// Incomplete reports that keys may be missing for one of three reasons: a failure kept a broker from returning its whole
-	// list, a selected partition has no leader, or the Metadata may be stale or from another cluster. A missing ACL doesn't
-	// count as a failure (see [Keys.isCutShort]), and shows only in Gaps.
+	// Incomplete is true if keys may be missing for one of three reasons. First, a broker failed to return its whole list
+	// (see [Keys.isCutShort]). Second, a selected partition has no leader to ask. Third, we may have asked the wrong
+	// brokers, because the Metadata may be stale or from another cluster. A missing ACL doesn't set this field, and shows
+	// only in Gaps.
 	Incomplete bool
 
 	topic   *Topic

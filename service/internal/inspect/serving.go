@@ -61,8 +61,9 @@ func (t *Topic) hasFailedFollower(node int32) bool {
 	hasFailed := func(follower int32) bool {
 		b := evidence.Broker(follower)
 
-		// A broker that has just died can have the state BrokerNotChecked, because the controller quorum heard from it moments
-		// ago. So suspect an unchecked follower too, except if coordsvc merely ran out of time.
+		// Right after a broker dies, the signs can conflict: coordsvc can't reach it, but the controller quorum heard from it
+		// moments ago. Its state is then BrokerNotChecked rather than BrokerDown. So treat a follower in that state as failed.
+		// The exception is a follower that coordsvc had no time to check.
 		mayHaveJustDied := b.State == partitions.BrokerNotChecked && !b.OutOfTime
 
 		return follower != node && (b.Fails() || mayHaveJustDied)
@@ -140,8 +141,9 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.partitionsWithResponse(node, partitions.Refuses)
-		// Before Kafka 4.0, a broker simply rejects requests for partitions that are waiting for their turn to load. So if one
-		// partition is loading, assume that the rejected ones are queued behind it.
+		// A broker loads its partitions one after another. Before Kafka 4.0, it reports "loading" only for the current
+		// partition, and refuses those that are still waiting. So if any partition is loading, mark the refused partitions as
+		// loading too.
 		if topic.partitionsWithResponse(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, didRetry
@@ -170,8 +172,9 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return why, err
 	}
 
-	// The connection was closed during ReadShareGroupStateSummary. Don't count that as a failure of the broker, but report
-	// its partitions as not checked. Normally only brokers send this request, so a proxy may be blocking it.
+	// The connection was closed during ReadShareGroupStateSummary. That API is meant for brokers, not clients. A proxy that
+	// allows only client APIs may have closed the connection, so the broker may be fine. Report its partitions as not
+	// checked, rather than as failed.
 	view.noteUnread(topic.unprobedGap(), node, err)
 	topic.Responses.set(indexes, partitions.CannotTell)
 
@@ -298,8 +301,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out whether a broker has lost the leadership of the partitions in indexes. Call it when the broker
-// rejects the keys of these partitions, and its FindCoordinator responses point to another broker.
+// checkLeadership finds out whether a broker has stopped leading the partitions in indexes. Call it after the broker has
+// refused a made-up key for each partition, and has named another coordinator. That has two possible causes. Either the
+// leadership has moved, or the broker hashes keys with an old partition count.
 //
 // checkLeadership requests Metadata from that same broker. Each partition that the broker no longer leads is marked as
 // [partitions.HasLeft] in t.Responses.
@@ -315,8 +319,9 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 		return err
 	}
 
-	// The broker may still lead a partition although it rejected our key for that partition. It then probably uses an old
-	// partition count, and hashed the key to a different partition (see facts_partition_count.go). So discard the rejection.
+	// We chose each made-up key so that it hashes to one of the broker's partitions. But if partitions were added, the
+	// broker may still use the old count (see facts_partition_count.go). It then hashes the key to another partition, and
+	// refuses it. So if the broker still leads the partition that we meant, treat that partition as never asked about.
 	stillLed := slices.DeleteFunc(own.partitionsWithResponse(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -355,8 +360,7 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 
-	// Start with probeKey as a placeholder for every partition. A placeholder can remain if Metadata omitted partitions:
-	// with only partitions 0, 1 and 5 listed, t.Size is 3, so no key hashes to 5.
+	// Every partition starts with the placeholder probeKey. The loop replaces it with a key that hashes to that partition.
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)
@@ -366,6 +370,8 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 			missing--
 		}
 	}
+	// A placeholder can remain if Metadata omitted partitions. With only partitions 0, 1 and 5 listed, t.Size is 3. Hashing
+	// then yields 0, 1 or 2, but never 5.
 	return keys
 }
 
@@ -379,7 +385,8 @@ func (t *Topic) madeUpKey(n int) string {
 	}
 	size := len(t.Partitions)
 
-	// Put as many keys as possible in the same share group, because coordsvc needs one request per group.
+	// Each made-up share group costs one request, so use every partition of t before starting another group. With 50
+	// partitions, keys 0 to 49 are in group 0, and keys 50 to 99 are in group 1.
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 

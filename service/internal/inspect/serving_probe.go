@@ -26,8 +26,9 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// With a failed follower, the leader can't commit writes, so even a working coordinator would keep us waiting. A broker
-	// that doesn't serve the partition returns an error at once. Wait just long enough to receive that error.
+	// A share coordinator responds only after its pending writes have committed. A failed follower blocks those commits, so
+	// a long wait would be wasted. But a broker that doesn't serve the partition returns an error at once. Wait just long
+	// enough to receive such an error.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -83,8 +84,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the error code that resp holds for one partition. The code must show whether the broker serves the
-// share key, or that ACLs denied the request. For any other code, shareCode returns an error.
+// shareCode returns Kafka's error code for one partition in resp. It accepts only codes with a clear meaning: served,
+// still loading, wrong coordinator, or denied by ACLs. For any other code, shareCode returns an error.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

@@ -31,7 +31,8 @@ func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
-		// Try a lookup first. Metadata would show whether the internal topic exists, but that response can be megabytes long.
+		// First send a trial lookup. If the trial doesn't hang, the remaining lookups are safe too. We could instead check in
+		// Metadata that the internal topic exists, but that response can be megabytes long.
 		harmless, err := i.lookUpTrialKey(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
@@ -56,9 +57,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup handles a FindCoordinator request that never got a response. The pool assumes that the broker is still
-// blocked creating the internal topic. If the topic exists by now, the response was probably just lost, so checkLostLookup
-// tells the pool to stop waiting.
+// checkLostLookup follows up on a FindCoordinator request that got no response. The broker may be blocked on ZooKeeper
+// while it creates the internal topic. So the pool holds back all other requests that need ZooKeeper. If the topic now
+// exists, the response was probably just lost. checkLostLookup then lets the pool send those requests.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {

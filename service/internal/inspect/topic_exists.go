@@ -149,8 +149,8 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing applies the results of checkMissing to the topics that Metadata reported as unknown. A topic stays
-// [Missing] only if the check succeeded and found no sign of it.
+// correctMissing updates the topics in the state [Missing] with the results of checkMissing. If a broker serves a topic's
+// keys, the topic becomes [Unlisted]. If the check failed, the topic becomes [Hidden]. Otherwise it stays Missing.
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -189,8 +189,8 @@ const probesPerRound = 100
 // anyServes looks for proof that an internal topic exists. A broker can't be a coordinator without the topic, so anyServes
 // asks the nodes whether they coordinate any of the keys. It also asks them to list their groups or transactions.
 //
-// anyServes calls onConclusive as soon as it knows enough, which is often before all nodes have responded. The caller can
-// use that to stop waiting for slow brokers.
+// One broker's response can be enough to decide whether the topic exists. As soon as that question is decided, anyServes
+// calls onConclusive. The caller can then stop waiting for the slower brokers.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -227,8 +227,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// The caller need not wait for the other brokers once this one has shown that the topic exists. An empty list of keys
-		// is also accepted as final, and so is a broker that doesn't support or allow listing.
+		// The caller can stop waiting for the other brokers in two cases. With anyKeyServed, a broker coordinates a key, so
+		// the topic exists. With listIsFinal, a broker listed no keys, or doesn't support or allow listing. We accept that as
+		// finding no sign of the topic.
 		if anyKeyServed.Load() || listIsFinal.Load() {
 			onConclusive()
 		}

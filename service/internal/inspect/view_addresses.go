@@ -81,11 +81,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker. An advertised address can be wrong, so
-// the pool verifies each address by asking the broker there for its id.
+// distrustUnidentified guards against a wrong advertised address, which sends our requests to another broker. The pool
+// verifies an address by asking the broker there for its id. If an address is still unverified, distrustUnidentified
+// discards the rejections that came from it.
 //
-// When a request for an id fails, the pool stops verifying addresses for a while (see [pool.Cluster.IDsPaused]).
-// distrustUnidentified acts only during that pause.
+// If asking a broker for its id fails, the pool pauses this verification (see [pool.Cluster.IDsPaused]). During the pause,
+// the pool can use a wrong address without noticing. At other times, distrustUnidentified does nothing.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -93,8 +94,9 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// On some Kafka-compatible systems, no address is ever verified, and we don't want to distrust every broker there. So
-		// if none is verified, distrust only a broker that rejects requests for its own partitions.
+		// The pool has not confirmed that this node's address leads to the right broker. If the pool has confirmed other
+		// addresses, that is enough to doubt this one. But on some Kafka-compatible systems, no address can be confirmed.
+		// There we need more evidence: a rejection for a partition that the node leads.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -132,8 +134,8 @@ func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	// a server that serves keys without showing their internal topic (see [Unlisted]).
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 
-	// [Inspector.findAddressProblem] recognizes a broker by the groups or transactions that it lists. Share
-	// keys can't be listed.
+	// [Inspector.findAddressProblem] recognizes a broker by the groups or transactions that the broker lists. Kafka has no
+	// request that lists share keys. So the result is false for the share state topic.
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
@@ -151,8 +153,9 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A list of keys that looks complete may have come from the wrong broker, so check the address. Also check it if the
-	// broker rejected requests for its own partitions (unserved), which is a typical sign of a wrong address.
+	// A wrong address causes no error by itself, because another broker simply returns its own keys. So check the address
+	// even if the listing went well. The other broker also tends to reject requests for the partitions of keys.Node. That
+	// sets Incomplete.unserved, so check the address in that case too.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -190,9 +193,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists empties a broker's list of keys, and marks it as incomplete, if it duplicates the list of another
-// broker. That happens when two advertised addresses lead to the same broker. Unlike [Inspector.checkList], which also
-// detects wrong addresses, this check needs no permission to describe the keys.
+// dropDuplicateLists handles two advertised addresses that lead to the same broker. Two brokers then seem to have
+// identical lists of keys. dropDuplicateLists empties one list and marks it as incomplete. Unlike [Inspector.checkList],
+// it needs no permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -139,8 +139,9 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict is like completeView, but doesn't double-check the internal topics that seem to be missing. The
-// caller must run the double-check later through [Inspector.Complete], where it shares round trips with other requests.
+// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
+// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. The caller must call
+// [Inspector.Complete] for that. Complete sends those requests along with its others, which saves round trips.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 

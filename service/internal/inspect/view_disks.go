@@ -45,8 +45,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	// Blame the disk only if the broker's own Metadata agrees that one of its replicas is offline.
 	confirmed := each(suspects, func(node int32) bool {
-		// A failed request yields false, so the broker counts as restarting. A wrong guess can't make the cluster look
-		// healthy, because the replicas count as offline after a restart and a disk failure alike.
+		// If the broker doesn't respond, the disk failure stays unconfirmed, and we assume a restart. That guess may be wrong,
+		// but it can't make the cluster look healthy. The replicas of a restarting broker count as offline too.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

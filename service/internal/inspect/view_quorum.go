@@ -184,7 +184,7 @@ var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 
-	// quorumDescribers returns the brokers that support DescribeQuorum, among those that the pool has connected to.
+	// The cluster has a controller quorum if any broker supports DescribeQuorum.
 	if wasSkipped && i.quorumDescribers() != nil {
 		view.Quorum = &Quorum{NotSeen: Cause{Text: "no broker that supports DescribeQuorum responded in time", Failed: true}}
 	}
@@ -202,8 +202,8 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 }
 
 // A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered. API calls share these
-// requests, so one call may wait for an earlier call's request to time out, and then for its own. The clock therefore
-// keeps running from a timeout to a prompt retry.
+// requests. So a call may first wait for another call's request to time out, and then send its own. If the second request
+// follows within minSilence, the two count as one long wait.
 type quorumWait struct {
 	mu       sync.Mutex
 	inFlight int

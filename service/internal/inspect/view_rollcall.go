@@ -92,7 +92,8 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 // it asks the rest of the cluster too.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
-	// A failed request suggests a fault, and so does a broker list that differs from the first one that the call received.
+	// In a healthy cluster, every broker returns the same list as in r.first. A different list or a failed request suggests
+	// a fault. In that case, ask the remaining brokers too.
 	if !r.isUnanimous() {
 		i.askForLists(ctx, r, r.first.nodes)
 	}
@@ -162,8 +163,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Allow slowFactor times as long as the first request or the last successful dial took. Right after startup, coordsvc
-	// still has to connect to most brokers, and each may be as slow as the first one.
+	// Right after startup, coordsvc must connect to most brokers before it can ask them. The call's first request and the
+	// last successful dial show how long that can take. So wait slowFactor times the longer of these two durations.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -196,8 +197,8 @@ func (r *rollCall) chooseSources() {
 		}
 	}
 	rand.Shuffle(len(sources), func(a, b int) { sources[a], sources[b] = sources[b], sources[a] })
-	// Put the broker that sent the call's first Metadata response at the end of the shuffled list. That broker may still be
-	// working on an earlier request.
+	// Later requests try the sources in order. Rotate the shuffled list so that it ends with r.first.node, which sent the
+	// call's first Metadata response. That broker may still be busy with some other request.
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
@@ -205,7 +206,8 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// The nodes to filter all come from the list in r.first. An identical list would remove none of them, so skip it.
+		// Every entry of "nodes" is also in r.first.nodes. So if this broker returned exactly r.first.nodes, it lists them
+		// all, and there is nothing to remove.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })

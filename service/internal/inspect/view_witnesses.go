@@ -17,8 +17,8 @@ import (
 // viewPlan.relevantBrokers).
 const fewWitnesses = 5
 
-// witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
-// listed brokers if plan.askAll is set, or if there is a sign of a fault.
+// witnesses chooses which brokers to ask first for their broker lists. If plan.askAll is set or there is a sign of a
+// fault, it chooses all listed brokers. Otherwise it chooses a small sample, which [laterWitnesses] may extend.
 func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
 	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
