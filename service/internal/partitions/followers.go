@@ -31,8 +31,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns a hint to check that the given lagging brokers can connect to their leader, or "" if no single leader
-// looks at fault. The hint begins with a space, so that it can be appended to other advice.
+// Advice looks for a leader that may be the reason why the given brokers lag. For example, brokers 2 and 3 may lag only
+// behind broker 1. Advice then returns a hint to check that they can connect to broker 1. Without such a suspect, it
+// returns "". The hint begins with a space, so that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

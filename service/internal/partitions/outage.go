@@ -28,8 +28,9 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts holds the advice for each remedy, worded for one broker and for several. A text such as "If broker 2 is
-// already running, ..." is a follow-up: [Outage.repairs] puts "Start broker 2" before it.
+// remedyTexts holds the advice for each remedy, worded for one broker and for several. The first three entries are only
+// the second half of the advice. For these, [Outage.repairs] first tells the operator to start the broker. The result
+// reads like "Start broker 2. If broker 2 is already running, check its log" and so on.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -114,8 +115,9 @@ func (o Outage) Advice() string {
 // the restart of an unresponsive broker.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
-// adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
-// start the controllers. If a failing broker is known to be a voter itself, the first step is to bring back that broker.
+// adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. No broker can start without the
+// quorum, so the first step is to start the controllers. In combined mode, one process is both a broker and a controller.
+// If coordsvc knows that a failed broker is such a process, the advice begins with that broker.
 func (o Outage) adviceWithoutQuorum() string {
 	failing := NodesOf(o.Down, o.Silent)
 	voters := failing.Where(o.evidence.Voters.Has)
@@ -184,9 +186,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether the controller quorum hears from all the given brokers, meaning that they keep up with its
-// metadata log. Callers use it before they blame the network for a broker that is missing from Metadata. A missing broker
-// that keeps up has probably just been unfenced, and the other brokers' metadata doesn't show the change yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. This helps to explain
+// why a running broker is missing from Metadata. A broker that keeps up can reach the controllers, so the network is not
+// to blame. It has probably just been unfenced, and the other brokers haven't learned of that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

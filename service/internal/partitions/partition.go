@@ -85,9 +85,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. However, Kafka 2.0 to 2.6
-		// also returns this error for a dead leader. So before Metadata v10, assume a live leader only if an in-sync replica
-		// is online and so able to lead.
+		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener, which is what p.Hidden
+		// records. But Kafka 2.0 to 2.6 also returns this error for a dead leader. Metadata v10 or later rules out those
+		// releases. With older Metadata, we also require an in-sync replica that is online and could be the leader.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -187,9 +187,9 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 // Lagging returns the replicas that are not in sync.
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
-// ToStart returns the brokers to start so that a leaderless partition gets a leader again. Normally these are the in-sync
-// replicas that are offline. If there are none, it falls back on other replicas, which may lack records. That fallback is
-// needed because some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops.
+// ToStart returns the brokers to start so that a leaderless partition gets a leader again. The best choice is an offline
+// member of the ISR. But some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops. If the ISR
+// has no offline member, ToStart returns other replicas, which may lack records.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline
