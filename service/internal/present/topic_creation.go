@@ -17,8 +17,9 @@ func CannotCreate(e *inspect.Explanation) string {
 
 // creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
-	// Some Kafka-compatible servers serve groups although their Metadata omits the topic. coordsvc may find that out after
-	// it has set NoOffsetsTopic, so check that the topic still counts as missing.
+	// coordsvc sets NoOffsetsTopic while __consumer_offsets seems to be missing. But some Kafka-compatible
+	// servers don't list that topic, and serve groups anyway. If coordsvc discovers this later, it changes the
+	// topic's state. So check the state too.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
