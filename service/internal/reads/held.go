@@ -125,8 +125,9 @@ func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	// retry, so the estimate must not be too high. Start with the size of the allocation that just failed.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 
-	// If this call alone holds all the memory in use, a retry would need those bytes again, so add them. A call that
-	// competes with others is less predictable: its retry might read in a different order, and hold less at once.
+	// If no other call holds memory, a retry would go the same way. It would need what this call holds now, plus the failed
+	// allocation. If other calls hold memory too, a retry might read in a different order and hold less at once. In that
+	// case, leave Need as it is.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -65,8 +65,9 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that a finished read's result stays available for sharing. Of two calls that begin
-	// together, one may be held up by other requests, and ask for the data only after the read has finished.
+	// keepFor is the longest time that a result can still be shared after its read has finished. This helps when two calls
+	// begin together, but other requests delay one of them. The delayed call can still use the result, instead of asking
+	// Kafka again.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults limits how many large copies of the same data, such as one broker's groups, a [Shared] keeps in
@@ -89,9 +90,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call, that is, ListKeys or ListPartitions. A list call can hold a large result
-// for a long time, which can delay new reads of the same data. The mark tells [Shared.Get] to keep that delay away from
-// unmarked calls, such as ok-to-stop (see Shared.bypass).
+// ForList marks ctx as belonging to a list call, that is, ListKeys or ListPartitions. A [Shared] allows only a few large
+// copies of the same data, and further reads must wait. A list call can hold its copy for a long time. While it does,
+// [Shared.Get] sends unmarked calls, such as ok-to-stop, to a separate queue (Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
@@ -139,8 +140,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// w is the longest holdup within the read, such as a wait for memory. If w is too short to explain even half of the time
-	// that the call lost, record the general cause SharedRead instead.
+	// The read itself may have had to wait, for example for memory, and w is its longest such wait. If w covers at least
+	// half of this call's waiting time, report w as the cause. Otherwise report only that the call waited for a shared read.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -177,8 +178,8 @@ func (s *Shared[ID, T]) heldByLists(id ID) bool {
 	return s.listSlots[id] > 0
 }
 
-// waitsForMemory reports whether the limit maxLargeResults is all that keeps the read r from starting. The read must then
-// wait until other calls release an earlier copy of the same data.
+// waitsForMemory reports whether the read r can't start because too many large copies of the same data are in use (see
+// maxLargeResults). If an earlier read is still running, r has to wait anyway, so the result is false.
 func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
