@@ -46,13 +46,14 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 		return r.steps
 	}
 
-	// If any reason tells the operator to stop fewer nodes at once, give only the remedy, and suggest no --ignore flag.
+	// Advice can have two parts, as in "Raise the replication factor, or add --ignore-topic to accept the risk". Drop the
+	// second part if the report also advises stopping fewer nodes.
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
 		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
 
-	// Two reasons can have the same remedy but different --ignore flags. Give both the combined flags, so that their advice
-	// is identical and the report prints it only once.
+	// Two reasons can have the same remedy but suggest different --ignore flags. The report would then print that remedy
+	// twice. Merging the flags makes the two texts identical, and the report drops the duplicate.
 	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
 	flags := join(alike, " ", func(other Reason) string { return other.choice.flags })
 	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}
@@ -117,8 +118,8 @@ func (t *tally) choiceForObstacle() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// With several topics, oneReplica means only that the worst of them has a single replica. The others may have more, so
-	// use words that don't give a number of replicas.
+	// t.obstacle is the worst problem among the topics. For example, one topic may have a single replica while another has
+	// two. Saying "2 topics have only one replica" would then be wrong, so use a more general message.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

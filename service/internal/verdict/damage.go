@@ -52,8 +52,9 @@ func (d *damage) fails() bool {
 // IsOutage reports whether coordsvc knows of a current failure: a partition that doesn't work, or a controller quorum or
 // ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
-	// A Safe verdict means that any failure is excluded by an --ignore flag, or doesn't matter to this check. Mixed means
-	// that the bootstrap addresses lead to different clusters, so a failure may belong to the wrong cluster.
+	// In two cases, a failure doesn't count as an outage. If the verdict is Safe, the failure is irrelevant to this check,
+	// or the operator chose to ignore it. If Mixed is set, the bootstrap addresses lead to different clusters. The failure
+	// may then be in the wrong cluster.
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
 	}

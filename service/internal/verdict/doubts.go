@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A doubt is a fact that coordsvc could not check and that could change the verdict, such as a hidden topic or an
-// unreadable quorum. A doubt either makes the verdict Unknown, or is mentioned in the verdict's message as not checked.
+// A doubt is a fact that matters to the verdict, but that coordsvc could not check. For example, ACLs may hide a topic. If
+// a doubt doesn't decide the verdict, the verdict's message lists the fact as not checked.
 type doubt struct {
 	inspect.Gap
 

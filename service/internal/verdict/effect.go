@@ -95,8 +95,9 @@ func (s *Stop) removesInSync(p *placement) bool {
 // inSync reports whether the node counts as an in-sync replica of p. Being in the ISR is not always enough, because a dead
 // broker stays there for a moment.
 func (s *Stop) inSync(p *placement, node int32) bool {
-	// With ZooKeeper, a dead broker leaves Metadata's broker list a moment before it leaves the ISR. With KRaft, an unlisted
-	// ISR member may well be alive, because Metadata lists only the brokers that have the listener that coordsvc uses.
+	// A broker can be in the ISR, yet missing from Metadata's broker list. With ZooKeeper, assume that the broker has just
+	// died and will leave the ISR in a moment. With KRaft, don't assume that. The broker may be alive, and unlisted only
+	// because it lacks the listener that coordsvc uses.
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
 }
@@ -114,8 +115,9 @@ func (s *Stop) behind(p *placement) []int32 {
 // don't count.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
-		// A reassignment may take hours to fill a new replica, so don't wait for one. A reassignment that is stuck still
-		// counts (see [Stop.blocksMove]).
+		// A replica that a reassignment adds is out of sync until its data is copied. That may take hours, so leave the
+		// replica out of the result. Keep it in the result if the reassignment is stuck because the broker isn't running (see
+		// [Stop.blocksMove]).
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
 		return !s.stops(node) && !isCopying
 	})

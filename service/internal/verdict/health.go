@@ -75,8 +75,8 @@ func notServed(s *Stop) *Reason {
 	return r
 }
 
-// cutOff returns the brokers that are cut off from the controllers and that matter to the verdict. For example, a broker
-// matters if it has an in-sync replica of an affected partition. The result leaves out the stopping brokers.
+// cutOff returns the brokers in the state BrokerCutOff that matter to the verdict. It leaves out the brokers that the
+// operator wants to stop.
 func (s *Stop) cutOff() []int32 {
 	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
 	return s.remaining(s.brokersInState(partitions.BrokerCutOff).Where(matters.Has))

@@ -56,8 +56,9 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether the is-whole command must wait for p to get a leader. It need not wait if --ignore-broker
-// has written off every replica of p (see [Stop.isGone]). For ok-to-stop, the result is always false.
+// awaitsLeader reports whether the is-whole command must wait for p to get a leader. That is the case if p has no leader,
+// and at least one replica may still come back. A broken replica on a broker in --ignore-broker is not expected back (see
+// [Stop.isGone]). For ok-to-stop, the result is always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }

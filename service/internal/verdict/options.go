@@ -78,8 +78,9 @@ func NewJudge(facts *inspect.Facts, options Options, checkInterrupt func() error
 		if given[everyTopic] {
 			j.ignore(topic.Name, everyTopic)
 		}
-		// Patterns other than "*" match only the names that the caller may see. Otherwise a caller could use them to guess
-		// a hidden name letter by letter.
+		// The report shows whether a pattern matched a topic. By trying "a*", then "ab*" and so on, a caller
+		// could spell out a secret name. So match patterns only against names that the caller may see. A plain
+		// "*" is exempt, because it reveals no letters.
 		if j.maySee(topic.Name) {
 			visible = append(visible, topic.Name)
 		}
@@ -151,7 +152,8 @@ func (j *Judge) maySee(topic string) bool {
 
 // Ignored lists what the --ignore flags have excluded from a verdict.
 type Ignored struct {
-	// Topics are the ignored topics that have a replica on a stopping broker (for is-whole, on any broker).
+	// Topics are the topics that the check skipped because of --ignore-topic. For ok-to-stop, only topics with a replica on
+	// a stopping broker are listed. For is-whole, the list covers the entire cluster.
 	Topics  TopicList
 	Brokers []int32
 	Quorum  bool

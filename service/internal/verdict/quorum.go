@@ -42,17 +42,18 @@ func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
 
-	// Kafka needs the quorum to move leaders off a stopping broker, so --ignore-quorum can't excuse a quorum that is already
-	// down. Dedicated controllers host no partitions, so the flag still works if only they stop (readsTopics is then false).
+	// If the quorum is already down, Kafka can't move partition leaders off a stopping broker. In that case, --ignore-quorum
+	// has no effect. The exception is when all stopping nodes are dedicated controllers. They host no partitions, so
+	// readsTopics is false and no leader has to move.
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority returns a reason against stopping a broker if the controller quorum still names a leader, but too few
-// voters keep up to form a majority. Kafka then can't move partition leaders, so even --ignore-quorum doesn't allow the
-// stop. Call lostMajority only if that flag is set.
+// lostMajority checks for a problem that --ignore-quorum does not cover. The controller quorum still names a leader, but
+// the up-to-date voters are no longer a majority. Kafka then can't move partition leaders off a stopping broker, so
+// lostMajority returns a reason to wait. Call it only if --ignore-quorum is set.
 func (s *Stop) lostMajority() *Reason {
-	// skipsQuorum is false here only if the quorum is already down. To blame a lost majority for the outage, coordsvc must
-	// also know the voters.
+	// There is nothing to report if --ignore-quorum applies, which it does unless the quorum is already down. There is also
+	// nothing to report if the voters are unknown, because coordsvc then can't count a majority.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}

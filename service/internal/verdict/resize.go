@@ -11,8 +11,9 @@ import (
 // resizes returns what coordsvc has found out about changes to the partition counts of the internal topics. Restarting a
 // broker after such a change loses offsets or transaction state. The result is nil if the verdict doesn't need this check.
 func (s *Stop) resizes() []inspect.Resize {
-	// A separate flag, --ignore-partition-count, skips this check. --ignore-topic is deliberately not enough, because it
-	// accepts only a temporary outage.
+	// An operator who passes --ignore-topic agrees that a topic may be unavailable for a while. Losing offsets or
+	// transaction state is worse, because it is permanent. So skipping this check takes a separate flag,
+	// --ignore-partition-count.
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
 	}

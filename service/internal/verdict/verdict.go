@@ -131,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists all the facts that coordsvc could not check. NotChecked is the subset that could hide a problem but doesn't
-	// prevent a verdict. Message mentions that subset as a caveat.
+	// Gaps lists all the facts that coordsvc could not check. NotChecked repeats the gaps that are worth a caveat in
+	// Message. Such a gap might conceal a problem, but coordsvc gives its verdict anyway.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -149,9 +149,9 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole checks whether the cluster is healthy, for the is-whole command. Nothing is being stopped, so the verdict is never
-// NotSafe. The user expects the given nodes to be running. absentHosts lists the hosts where the user expects a running
-// broker, but coordsvc has found none.
+// Whole checks whether the cluster is healthy, for the is-whole command. The first argument lists the nodes that the user
+// expects to be running, whether named by id or by host. absentHosts lists the named hosts on which coordsvc found no
+// node. The verdict is never NotSafe, because no node is being stopped.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
