@@ -10,10 +10,10 @@
 // clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
 // can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Some seeds cause a transient fault, such as a quick restart of a broker. The fault can expose a wrong answer only if its
-// timing is right, so the drill repeats it until the timing has been right REPEATS times. For example, "make drill
-// SEEDS=24 REPEATS=20" runs only seed number 24, and restarts a broker at least 20 times. These seeds have a transient
-// fault, by Kafka version:
+// Some seeds cause a transient fault, such as a quick restart of a broker. A badly timed fault tests nothing and doesn't
+// count, as the last section explains. REPEATS sets how many faults must count. For example, "make drill SEEDS=24
+// REPEATS=20" runs seed number 24, which then restarts a broker at least 20 times. This table gives a seed for each
+// transient fault and Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -27,20 +27,21 @@
 //
 // Out of ten seeds:
 //
-//   - Two select a random outage, such as a dead broker, a failed disk or a lost quorum. Faults may come in pairs.
-//   - Two select a fault in one broker, with topics that are meant to survive the stop of a second broker. The drill also
-//     tells coordsvc to ignore the faulty broker.
-//   - In one, the only dedicated controller is killed, alone or with a broker.
-//   - In one, a broker's request handlers are blocked. The service's metrics must reveal the fault within a minute.
-//   - In one, a broker answers OffsetFetch late, often while another broker is dead.
-//   - In one, a broker is kept busy loading its logs.
-//   - In two, Kafka stays healthy. The drill either creates and reassigns topics, or disturbs coordsvc's connections with a
-//     slow link, lost or late responses, resets or silent drops.
+//   - In two seeds, there is a random outage, such as a dead broker, a failed disk or a lost quorum. Two faults may
+//     happen together.
+//   - In two seeds, one broker has a fault, and coordsvc is told to ignore that broker. The topics are meant to survive
+//     the stop of a second broker.
+//   - In one seed, the only dedicated controller is killed, alone or with a broker.
+//   - In one seed, a broker's request handlers are blocked. The service's metrics must reveal the fault within a minute.
+//   - In one seed, a broker answers OffsetFetch late, often while another broker is dead.
+//   - In one seed, a broker is kept busy loading its logs.
+//   - In two seeds, Kafka stays healthy. The drill either creates and reassigns topics, or disturbs coordsvc's
+//     connections. It may slow them down, reset them, drop them silently, or lose or delay responses.
 //
-// Six out of sixty seeds replace the scenario above with a transient fault: a broker is killed and restarted at once, or
-// paused until its session expires. The drill keeps one of that broker's replicas out of sync for a while, and polls
-// ok-to-stop and is-whole throughout. It also starts a few extra calls before the fault, and stalls them until the broker
-// is back. Those calls show whether coordsvc answers from an outdated ISR.
+// For six out of sixty seeds, the drill injects a transient fault instead. It kills a broker and restarts it at once, or
+// pauses the broker until Kafka drops it. One of the broker's replicas then stays out of sync for a while. The drill polls
+// ok-to-stop and is-whole the whole time. It also starts a few extra calls before the fault, and stalls them until the
+// broker has returned. Those calls show whether coordsvc answers from an outdated ISR.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
 // healthy, such as a slow link, the limit is one minute.
@@ -52,14 +53,15 @@
 // one of these rules fails the drill:
 //
 //   - A coordinator must lead the key's partition, or the lookup must have a warning.
-//   - If coordsvc calls the cluster healthy, every broker must be up, every replica in sync, and every write must work.
+//   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
 //   - After SAFE, the drill stops the broker. Writes must still work, and no record may be lost.
 //   - If coordsvc says that commits or writes fail, now or after a stop, they must fail for the drill's own client.
-//   - A broker reported as down must have exited, or be hung and dropped by Kafka. All commands must name the same brokers.
-//   - A broker reported as starting must be loading its logs.
+//   - If coordsvc calls a broker down, the broker's process must have exited. A hung broker also counts, once Kafka has
+//     dropped it. All commands must name the same down brokers.
+//   - If coordsvc says that a broker is starting, the broker must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
-//   - While Kafka is healthy, coordsvc needs a reason to answer UNKNOWN, return an error or advise against a stop. It must
+//   - Even while Kafka is healthy, coordsvc may answer UNKNOWN, return an error or advise against a stop. But it must then
 //     name a problem of its own, such as a slow link. A single cut connection is no excuse, because coordsvc must retry.
 //
 // Transient faults have a rule of their own. The drill watches a partition with two replicas, and restarts or pauses the
@@ -67,7 +69,8 @@
 // neither call the leader safe to stop nor call the cluster healthy. coordsvc gets a grace period of one second, because
 // the ISR may shrink while an answer is on its way.
 //
-// With unlucky timing, a transient fault tests nothing. So a repetition counts toward REPEATS only if both of these hold:
+// With unlucky timing, a transient fault tests nothing. For example, the follower may catch up before the stalled calls
+// end. SAFE is then a correct answer. So a repetition counts toward REPEATS only if both of these hold:
 //   - ok-to-stop and is-whole answered SAFE and "healthy" before the fault, and again after the repair.
-//   - The calls that the drill stalled on purpose all ended while the leader was alone in the ISR, after the grace period.
+//   - When each stalled call ended, the leader had been alone in the ISR for at least one second.
 package drill
