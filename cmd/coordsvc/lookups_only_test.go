@@ -36,8 +36,9 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// A metrics scrape guesses that ACLs may be hiding topics, without asking Kafka, and the service caches that guess. A
-// later ListBrokers call must not rely on the guess, or it would suggest an ACL on a cluster that has no authorizer.
+// When the service collects metrics, it doesn't ask Kafka whether ACLs are enabled. It just assumes that ACLs may hide
+// topics, and caches this assumption. A later ListBrokers call must check for itself. Otherwise it would suggest an ACL on
+// a cluster that has no authorizer.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
@@ -50,7 +51,8 @@ func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 
-		// Scrape the metrics first. A scrape sends no DescribeAcls request, because that could make a broker log a denial.
+		// Fetch the metrics first, so that the service caches its assumption. It sends no DescribeAcls request for this,
+		// because a broker might log that request as denied.
 		n.get(t, i.admin+"/metrics")
 		time.Sleep(100 * time.Millisecond)
 		status, body := n.get(t, i.rest+"/v1/brokers?omitHealth=true")

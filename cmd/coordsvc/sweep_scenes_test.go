@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene is a simulated cluster with a problem that shows in only one broker's responses, or in only
-// one kind of response. TestSweep makes requests fail at random. If it hits the revealing request, coordsvc
-// must not conclude that all is well.
+// An unevenScene is a simulated cluster with a problem that is easy to miss. Only one broker, or one kind of response,
+// shows the problem. For example, only broker 3 may have a higher min.insync.replicas. TestSweep makes random requests
+// fail, so coordsvc may never see that setting. Even then, coordsvc must not conclude that all is well.
 type unevenScene struct {
 	base      string
 	changes   changes

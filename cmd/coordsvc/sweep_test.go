@@ -56,9 +56,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. Keep it longer than the commands take, so that every run
-// lasts equally long, however much its fault slows the commands. Runs of different lengths can't be compared, because
-// coordsvc reports some problems, such as a wrong address, only after a while.
+// faultDuration is how long [playService] keeps a fault active. The test compares runs with and without a fault, and a
+// fault can slow the commands. But coordsvc reports some problems, such as a wrong address, only after a while. So all
+// runs must take the same time. To ensure that, keep this value longer than the commands take.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -112,8 +112,9 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets randomly chooses a [sweepTarget] for each run of TestSweep. The result maps each chosen target to a list of
-// random numbers, one for each time that the target was chosen.
+// drawTargets randomly chooses a [sweepTarget] for each run of TestSweep. The result maps each chosen target to a slice of
+// random numbers. The slice's length says how many runs the target gets. Its first number is the seed for choosing the
+// target's faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -129,8 +130,7 @@ func drawTargets() map[sweepTarget][]int {
 			target.command = commands[random.IntN(len(commands))]
 		}
 
-		// Add one entry for each run of this target. The entry is a random number, because TestSweep uses the first entry as a
-		// seed when it chooses the target's faults.
+		// Record one more run of this target.
 		draws[target] = append(draws[target], random.Int())
 	}
 
