@@ -490,9 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// Count the refused evictions only for the report, because a correct drain often has none. When two evictions collide,
-		// the API server retries the second after half a second. By then the first Pod may have a ready replacement, so the
-		// disruption budget allows the second eviction.
+		// This count is logged but not asserted, because a correct drain often has no refused evictions. If two evictions
+		// collide, the API server retries the second one half a second later. By then, the first Pod may have a ready
+		// replacement. The disruption budget then allows the second eviction.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
