@@ -222,8 +222,9 @@ func checkMounts(t *testing.T, pod corev1.PodSpec) {
 	}
 }
 
-// settingsOf loads coordsvc's settings from the rendered ConfigMap, as coordsvc would in the Pod. Environment variables
-// that come from a Secret or a ConfigMap get the placeholder "other:1", which is valid for all such settings.
+// settingsOf loads coordsvc's settings from the rendered ConfigMap, as coordsvc would in the Pod. Some environment
+// variables refer to another ConfigMap or a Secret, which the test doesn't have. They get the dummy value "other:1", which
+// passes as a broker address, a user name or a client id.
 func settingsOf(t *testing.T, objects []object, deployment *appsv1.Deployment) *config.Loaded {
 	t.Helper()
 	text := named[*corev1.ConfigMap](t, objects, deployment.Name).Data["coordsvc.yaml"]

@@ -59,11 +59,11 @@ func TestHelmChartDoesNotSilentlyIgnoreBooleanOrNumericValues(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// Turning on a switch such as x.enabled can make Helm complain about another value that x requires. So look for
-				// just x in the error.
+				// Setting "feature.enabled" can make Helm complain that another value, say "feature.host", is missing. Such an
+				// error should count too. So drop ".enabled" from the path before searching the error message.
 				group := strings.TrimSuffix(path, ".enabled")
-				// An error that names the changed value also shows that the chart doesn't ignore it. Schema errors write the
-				// value's path with slashes instead of dots.
+				// If Helm fails and mentions the changed value, the chart has noticed the change, so the test passes. Look for
+				// both spellings of the path, because schema errors write "a.b" as "a/b".
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
 				}
