@@ -279,8 +279,7 @@ func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			// Check nested fields only for a value without a default. A value that has a default, such as securityContext, gets
-			// one description in the schema, and its fields need none.
+			// A value with a default, such as securityContext, is documented as a whole, so its fields need no descriptions.
 			if member["default"] == nil {
 				walk(at+"."+name, member)
 			}
