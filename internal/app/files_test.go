@@ -196,7 +196,8 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 			small += took
 		}
 
-		// With a quadratic parser, the large file would take up to 32 times as long as all the small files together.
+		// The large file has as much text as all the small files together. A linear parser therefore needs about the same time
+		// for both. A quadratic parser would be far slower on the large file, and exceed the tolerance.
 		if large <= tolerance*small {
 			return err
 		}
