@@ -38,8 +38,8 @@ func (p *plan) connectionsAtOnce(addr string, now time.Duration) int {
 		connections++
 	}
 
-	// While the pool sets up one connection, it may have three open. If a broker ignores ApiVersions, the pool tries two
-	// fallbacks on new connections, and keeps the earlier ones open in case a response arrives late.
+	// A broker may ignore the ApiVersions request. The pool then tries up to two fallbacks, each on a new socket. The
+	// earlier sockets stay open, in case a response arrives late. So allow three sockets for each connection.
 	return 3 * connections
 }
 

@@ -153,9 +153,9 @@ func newPlan(seed uint64) *plan {
 	return p
 }
 
-// authorizers decides for each broker whether it checks ACLs. The choice matters, because the Finder reuses one key's
-// result for other keys only if a broker allows every key. Pass a separate random source, so that these choices don't
-// affect the rest of the plan.
+// authorizers decides which brokers check ACLs. With ACLs, a broker may allow one group and deny another, so the Finder
+// must ask about each group. Without ACLs, the Finder may reuse one result for several groups. Pass a separate random
+// source, so that these choices don't affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
 	if p.malformed || odds(r, 0.4) {
 		return

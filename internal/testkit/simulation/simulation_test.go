@@ -83,8 +83,9 @@ func watchdog(p *plan) (stop func()) {
 	)
 	ended := make(chan struct{})
 	go func() {
-		// A low-priority process may get no CPU for minutes, and one long timer would then fire although the run isn't stuck.
-		// With many short timers, the whole pause uses up only one tick.
+		// On a busy machine, a low-priority test process may be frozen for minutes. A single 3-minute timer would expire
+		// meanwhile, and report a healthy run as stuck. So count 50 ms ticks instead. However long the process is frozen, the
+		// count advances by only one tick.
 		for range timeout / tick {
 			select {
 			case <-ended:
