@@ -66,9 +66,10 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// In a large message, the decoder allocates room for several slices at once. For example, after decoding 400 elements, it
-// allocates room for a quarter as many, which is 100. The next slice takes one element, so 99 stay free. The decoder
-// allocates less if the rest of the message is too short to fill the room.
+// In a large message, the decoder cuts many small slices out of one block of memory. A new block holds a
+// quarter as many elements as have been decoded so far. The block is smaller if the rest of the message is
+// too short to fill it. Each case decodes a one-element slice, and counts the unused elements. For example,
+// 400 earlier elements give a block of 100, with 99 unused.
 func TestDecoderLimitsHowMuchMemoryItPreallocates(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},
