@@ -454,9 +454,10 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn provokes a race between a cancellation and SetDeadline. Canceling a request sets the
-// deadline to a time in the past. An expiringConn triggers the cancellation inside another SetDeadline call,
-// which then overwrites that past deadline.
+// An expiringConn forces this order of events:
+//  1. A request calls SetDeadline with a time in the future, and the call is held up.
+//  2. The request is canceled, so the pool sets a deadline in the past to abort it.
+//  3. The call from step 1 continues, and overwrites the past deadline.
 type expiringConn struct {
 	net.Conn
 	cancelRequest    func()

@@ -43,9 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// Broker 3 stops and disappears from Metadata, as a broker that has lost the controllers would. The bootstrap address
-// leads to broker 1, but for all the pool knows, it could lead to broker 3. Once the pool has had time to fetch new
-// Metadata, [Cluster.CutOff] must not report that address.
+// The bootstrap address leads to broker 1, but the pool doesn't know which broker is behind it. Broker 3 then stops, and
+// disappears from Metadata. The pool could wrongly suspect that the address leads to broker 3, and that broker 3 has lost
+// the controllers. Fresh Metadata must clear up this suspicion, so that [Cluster.CutOff] reports nothing.
 func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

@@ -227,9 +227,9 @@ func TestResponseWithoutConfigsDoesNotProveThatZooKeeperIsBack(t *testing.T) {
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
 
-				// Only a response with configs proves that ZooKeeper is back, and there has been none. So the first
-				// request may still be blocking a broker thread. [OneHandler] forbids blocking a second thread, so
-				// the pool must refuse this request.
+				// At the start of the test, a request got stuck on ZooKeeper and lost its connection. The pool now refuses
+				// [OneHandler] requests, to avoid blocking a second broker thread. A response with configs would end the refusal
+				// by proving that ZooKeeper is back. The response above had no configs, so the refusal continues.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))
@@ -264,8 +264,9 @@ func TestLostConnectionPausesBackgroundDescribeConfigsOnlyTemporarily(t *testing
 	})
 }
 
-// The second DescribeConfigs call has to wait for the first, which is blocked inside a broker. The second caller holds a
-// connection while it waits, so it must give up soon.
+// The first DescribeConfigs call is stuck in a broker because ZooKeeper is down. The second call is queued behind it, and
+// has already taken a connection from the pool. No other caller can use that connection meanwhile. So the second call must
+// fail within overdueAfter.
 func TestDescribeConfigsFailsQuicklyWhileAnEarlierOneWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)

@@ -311,8 +311,9 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Let the pool close its first connections to the bootstrap addresses. Otherwise a ping on one of them could overwrite
-		// the stale broker list, and the test would pass even if the pool had accepted that list.
+		// Below, address "a" starts to return a stale broker list, which the pool must ignore. But the pool still has its
+		// first connections to the bootstrap addresses. Pings on those connections fetch the correct list, which could hide a
+		// bug. So wait until the pool has closed them.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
