@@ -82,8 +82,9 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The first call is waiting for two responses: the original one with node id 7, and the one to the resent key. It
-				// takes whichever is delivered first. Delay the second response by 1 ms, so that the original wins.
+				// The original response is marked with node id 7, and the first call expects it. But the Finder is about to send
+				// the key again, and the first call takes whichever response is delivered first. Delay the second response by 1
+				// ms, so that the original wins.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

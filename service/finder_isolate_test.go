@@ -204,8 +204,9 @@ func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// Optionally, answer the first request after the two hangups at once. The Finder then believes that the
-							// brokers are fast, and keeps its retry timeout short, although all later responses are slow.
+							// The brokers hang up on the first two requests. If quick is 1, the third request gets an immediate
+							// response. The Finder then believes that the brokers are fast, and keeps its retry timeout short. All later
+							// responses are slow.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:

@@ -214,8 +214,9 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 // accepts reports whether got is an acceptable outcome for a key. In a simulation, got must equal want. With real sockets,
 // a busy machine can make a call time out, so accepts also tolerates errors that a timeout could explain.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
-	// A call that times out between two attempts returns the error of the earlier attempt. So any error may stem from a
-	// timeout if the call took long.
+	// Suppose that an attempt fails, and the call times out before the retry. The call then returns that attempt's error,
+	// not a timeout error. So the error alone doesn't tell us whether the call timed out. We assume a timeout if a failed
+	// call used more than half of its time.
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
 }
@@ -288,7 +289,9 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 		wrong = append(wrong, fmt.Errorf("all calls together took %s, more than %s: the odd broker is not avoided", total, most))
 	}
 
-	// If any key got an error, the Finder must have tried a healthy broker too. Without errors, it had no reason to switch.
+	// The cluster has one misbehaving broker and two healthy ones. If a key got an error, we require that at
+	// least one lookup went to a healthy broker. If all keys succeeded, it is fine for the Finder to have used
+	// only the misbehaving broker.
 	if failed && len(r.good[0].Lookups())+len(r.good[1].Lookups()) == 0 {
 		wrong = append(wrong, errors.New("the healthy brokers got no lookup"))
 	}
@@ -412,9 +415,9 @@ func TestHostileAnswersCostLittle(t *testing.T) {
 	}
 }
 
-// A heapMeter measures the peak heap size while automatic garbage collection is off. Before each dial and each read, it
-// records the heap size and collects the garbage if necessary. This way it misses no peak, and the result doesn't depend
-// on how much CPU time the collector gets.
+// A heapMeter measures the peak heap size. The test turns automatic garbage collection off, so the heap shrinks only when
+// the meter collects garbage. Before each dial and each read, the meter records the size. It then collects if the heap has
+// grown by more than 1 MiB. So every peak is recorded, and the result doesn't depend on the collector's share of CPU time.
 type heapMeter struct {
 	mu         sync.Mutex
 	base, peak uint64

@@ -129,9 +129,9 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the expected duration of a call. The slow broker should get batches of 4 keys, the Finder's minimum,
-		// and it answers them one key at a time. Spreading the 100 keys evenly over the 12 connections would give it batches
-		// of 9, which take 900 ms.
+		// usualTime is the expected duration of a call. The Finder should give the slow broker only 4 keys per batch, which is
+		// the minimum. At 100 ms per key, such a batch takes 400 ms, plus one round trip. An even split would fail the test:
+		// 100 keys on 12 connections (4 per broker) means 9 keys per batch, or 900 ms.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 
@@ -163,8 +163,9 @@ func TestLookupSendsKeysInSmallBatchesOnAFastNetwork(t *testing.T) {
 		go kafka.finder.Find(t.Context(), kafkawire.KeyTypeGroup, kafkatest.WellFormedKeys(0, "key", 100))
 		time.Sleep(slowRoundTrip)
 
-		// The four connections take their keys in turn, and each takes a quarter of what is left: 25 of 100, 19
-		// of 75, and so on.
+		// This broker needs one request per key. Each of the four connections takes a quarter of the keys still in the queue.
+		// That is 25 of 100, 19 of 75, 14 of 56, and 11 of 42. The broker doesn't respond, so no connection becomes free for
+		// the last 31 keys.
 		require.Equal(t, 25+19+14+11, broker.Count(kafkawire.APIKeyFindCoordinator))
 	})
 }

@@ -115,9 +115,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// coordsvc can use DescribeConfigs or OffsetFetch to find out which broker is behind an address. Deny DescribeConfigs
-		// for brokers, and permit OffsetFetch only for groups with the allowed prefix. A third way, ApiVersions, already
-		// reveals nothing, because these brokers ignore the node id in the request.
+		// coordsvc has three ways to find out which broker is behind an address, and this cluster restricts them.
+		// DescribeConfigs is denied for brokers. OffsetFetch is permitted only for groups with the allowed prefix. ApiVersions
+		// is of no use, because these brokers ignore the node id in the request.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {

@@ -279,8 +279,9 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// An error is acceptable in the subtests that stall the broker lists. Broker 2 may have sent the only list that
-					// arrived in time. Once the test breaks broker 2, the call has no broker left to read from.
+					// Some subtests delay the Metadata responses that list the brokers. It can happen that only broker
+					// 2 responds in time. The call then depends on broker 2 alone, and fails when the test breaks that
+					// broker. Accept such an error.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return
