@@ -111,8 +111,8 @@ func TestExplainIdentifiesTheCauseOfACoordinatorProblem(t *testing.T) {
 	}
 }
 
-// KRaft can place the replicas of a new topic on stopped brokers, but lists those brokers only from Kafka 4.0 on. With an
-// older KRaft cluster, the explanation must say that its broker count may be too low.
+// Before Kafka 4.0, KRaft hides its stopped brokers from clients, although they can take replicas of a new topic. So a
+// diagnosis of "too few brokers to create the topic" must carry a warning.
 func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {

@@ -263,7 +263,8 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 // be reported as not checked.
 func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
-		// Requests for broker configs are sent in parallel. So if Kafka allows them, all defaults are read in time.
+		// In this case, Kafka lets coordsvc read broker configs. coordsvc asks all 30 brokers in parallel, and gets each one's
+		// min.insync.replicas before the deadline. So the expected Cause is empty.
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {

@@ -402,8 +402,8 @@ func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
-// Finding a key for every partition is harder if the partition count is a multiple of 31, so the test includes such
-// counts. Java's string hash multiplies by 31, which then makes similar keys cluster in a few partitions.
+// Kafka picks a key's partition with Java's string hash, which multiplies by 31. With 31, 62 or 93 partitions, similar
+// keys therefore pile up in a few partitions. madeUpKeys must find a key for every partition even with these counts.
 func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
 		for _, count := range []int32{1, 31, 50, 62, 64, 93, 481, 960} {

@@ -35,8 +35,8 @@ func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) 
 			if moved {
 				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; try again"}, notSeen)
 			} else {
-				// Broker 2 is still the leader. It may just have hashed the key with an old partition count and checked the wrong
-				// partition, so coordsvc reports no problem.
+				// Broker 2 answered NOT_COORDINATOR, although it still leads the partition. A healthy broker can do that if it
+				// hashes the key with an outdated partition count. So coordsvc reports no problem.
 				require.Empty(t, notSeen)
 			}
 		})

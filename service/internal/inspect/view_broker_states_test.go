@@ -43,9 +43,9 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// A request to broker 3 fails because the pool has briefly dropped that broker, as can happen while the controller quorum
-// is down. VisitMissing must still check broker 3 after the pool has added it back. A dead broker must become BrokerDown,
-// and a running one must stay BrokerNotChecked.
+// While the controller quorum is down, the pool can drop a broker and soon add it back. Here a request to broker 3 has
+// failed in between, which leaves the broker in the state BrokerNotChecked. If broker 3 is dead, VisitMissing must change
+// the state to BrokerDown. If broker 3 is running, the state must not change.
 func TestBrokerIsCheckedAgainAfterItRejoinsThePool(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
