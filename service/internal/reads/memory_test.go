@@ -35,8 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// A call that already holds some memory asks for more than is free. The error is permanent (Need > Max) if the new request
-// alone exceeds the limit. If nobody else uses memory, the bytes that the call already holds count toward Need too.
+// The limit is 80 bytes, and a call that holds 10 asks for more. If the call is alone, asking for 75 fails permanently
+// (Need > Max), because 85 can never fit. If others hold memory too, only the new request counts. Asking for 75 is then
+// worth a retry, but asking for 81 is not.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64

@@ -30,9 +30,9 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	})
 }
 
-// Calls read the same large list from Kafka one after another, and each keeps its own copy in memory. After
-// maxLargeResults copies, or one if memory is scarce, the next call waits until its deadline and then fails with a memory
-// error. A retry succeeds once an earlier call has released its copy.
+// The test lets calls read the same large list and keep their copies, until the limit is reached. With ample memory, the
+// limit is maxLargeResults copies. With scarce memory, it is one copy. The next call must then fail with a memory error. A
+// retry must succeed once an earlier call has released its copy.
 func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
