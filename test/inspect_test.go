@@ -40,8 +40,9 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")
 	o.awaitPage(t, console, "brokers", "The cluster has no groups yet.")
 
-	// Kafka creates topics in order. Once this new topic exists, any internal topic that the commands above had triggered
-	// would exist too.
+	// The commands above must not have created an internal topic. But such a topic could take a moment to
+	// appear. So create a marker topic, and wait for it. Kafka creates topics in order, so nothing from those
+	// commands can appear after the marker.
 	o.createTopic("by-hand", 1)
 	var names []string
 	o.await(func() bool {

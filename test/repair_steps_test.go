@@ -202,8 +202,8 @@ func (in *incident) startConsumersAndProducers(s step) {
 
 // startConsumers starts the stopped consumers.
 func (in *incident) startConsumers(step) {
-	// If the repair has lost a group's offset, its consumer restarts at the end of the log. To detect that, let the
-	// producers write a few records first, which that consumer would miss.
+	// A consumer without a committed offset starts at the end of the log. So wait for a few new records before starting the
+	// consumers. If the repair has lost an offset, that consumer skips the new records, and the test notices.
 	in.awaitRecords(10)
 	for _, c := range in.consumers {
 		if !c.running() {

@@ -332,9 +332,9 @@ func (in *incident) changeLeaderAgain() {
 	in.awaitRecords(10)
 }
 
-// letProducersOvertake simulates an operator who pauses between two repair steps. It waits until the running producers
-// have written past the offsets that the consumers had reached before the damage. After that, those offsets are in range
-// again, and no longer reveal that the log was truncated.
+// letProducersOvertake simulates an operator who pauses between two repair steps. After a log is truncated, the consumers'
+// offsets point past its end, which reveals the damage. But running producers keep appending records. This function waits
+// until the log has grown past those offsets. They then look valid again, which makes the damage harder to see.
 func (in *incident) letProducersOvertake() {
 	for topic, p := range in.producers {
 		if p.running() && in.partition(topic).Leader >= 0 {

@@ -33,10 +33,10 @@ import (
 // TestRollout simulates Kubernetes rolling updates of coordsvc, with the timings of the rendered Helm chart. No call may
 // fail, whether it goes through the normal Service or the headless one. Run the test with make test-rollout.
 //
-// For each old Pod, the simulation starts a new Pod, probes the new Pod until it is ready, and waits for minReadySeconds.
-// The simulation then removes the old Pod from the Services while preStop runs, and sends SIGTERM. It sends SIGKILL if the
-// grace period ends. DNS returns the Pods that were ready five seconds ago, because that is CoreDNS's TTL. As in grpc-go,
-// clients query DNS at most once every thirty seconds.
+// The simulation replaces the Pods one at a time. It starts a new Pod, and waits until that Pod has been ready for
+// minReadySeconds. It then removes an old Pod from the Services. The old Pod gets SIGTERM after its preStop delay, and
+// SIGKILL if it outlasts the grace period. Clients learn of these changes late. DNS lags by five seconds, which is
+// CoreDNS's TTL. As in grpc-go, clients query DNS at most once every thirty seconds.
 func TestRollout(t *testing.T) {
 	file := os.Getenv("COORDSVC_CHART_RENDERED")
 	if file == "" {

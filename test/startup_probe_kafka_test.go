@@ -124,9 +124,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// coordsvc must not report a healthy cluster until the killed broker's partition has a new leader. Check
-	// the leader at the first such report, without waiting for the probe to finish. An election during that
-	// wait would hide a premature report.
+	// coordsvc must not report a healthy cluster until the killed broker's partition has a new leader. So check the leader
+	// as soon as the first "healthy" report appears. By the time the probe finishes, Kafka may have elected a leader anyway.
+	// The test would then miss a report that came too early.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probeEventTimeout, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

@@ -68,7 +68,8 @@ func TestRepairInstructionsLinkToTheirPrerequisites(t *testing.T) {
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
 
-		// Restoring the quorum is itself a step of "Before you begin", so its section needs no link back.
+		// Each section must link to "Before you begin", which lists the steps to take before a repair. The section on
+		// restoring the quorum is exempt, because it describes one of those steps.
 		if link[1] != "restore-the-quorum-first" {
 			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}
