@@ -51,8 +51,9 @@ func (r *run) compare() (last *round, err error) {
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 
-	// The drill can ask the same questions several times, and later tests a SAFE answer by stopping the broker. A timing bug
-	// could produce a wrong SAFE just once. So keep the earlier SAFE answers too, as long as the cluster hasn't changed.
+	// Later, the drill verifies a SAFE answer by stopping the broker. A timing bug might produce a wrong SAFE in one round
+	// only. If the next round replaced that answer, the bug would go unnoticed. So keep the SAFE answers of all rounds, as
+	// long as the cluster hasn't changed.
 	if err == nil && next.found.equal(previous.found) {
 		maps.Copy(next.safe, previous.safe)
 	}

@@ -102,8 +102,9 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// Choose the APIs whose responses the fault may disrupt. Leave out requests that can block a broker's request handler:
-	// if one of those goes unanswered, coordsvc stops sending them for a while.
+	// The fault may lose or delay the responses of one of these APIs. The list omits the APIs that can block a
+	// broker's request handler. After losing such a response, coordsvc stops using the API for a while. The
+	// effect would then outlast the fault.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -121,8 +122,9 @@ func (s *state) pickTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf lets a scenario choose between two variants, such as with and without TLS. The seeds form blocks of 60, and
-// the result is true for the last 30 of each block. Scenarios repeat every 10 seeds, so both variants get tested.
+// inSecondHalf lets a scenario choose between two variants, such as with and without TLS. It is false for seeds 0 to 29,
+// true for seeds 30 to 59, and keeps alternating like that. For example, seeds 5 and 35 get the same scenario, but only
+// seed 35 uses TLS.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or

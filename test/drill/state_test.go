@@ -14,10 +14,10 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role stands for a broker in a planned fault. The drill plans its faults before it knows which broker
-// Kafka will elect as controller, so it can't use broker ids. Role 0, printed as A, is the active
-// controller, or broker 1 if the controller is a separate node. B and C are the next brokers by id. The ids
-// don't matter otherwise, because replicas are spread evenly.
+// A role identifies a broker by its position after the active controller. The drill plans its faults before Kafka elects a
+// controller, so it can't use broker ids. For example, if broker 2 is elected, roles 0, 1 and 2 are brokers 2, 3 and 1. If
+// the controller is a separate node, role 0 is broker 1. Roles are printed as A, B and C. Replicas are spread evenly, so
+// being the controller is all that sets a broker apart.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }

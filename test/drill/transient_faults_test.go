@@ -53,9 +53,9 @@ func (f *transientFault) writeWithoutFollower() error {
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 
-	// The follower must stay out of sync, but Kafka lets it rejoin the ISR if its log reaches the high watermark. So push
-	// the watermark beyond the follower's log with one more acks=all write. Kafka 2.8 doesn't advance the watermark merely
-	// because the ISR has shrunk.
+	// A follower may rejoin the ISR once its log reaches the high watermark. In Kafka 2.8, the watermark stays where it was
+	// when the ISR shrinks. The follower could then rejoin at once, but the drill needs it to stay out of sync. One more
+	// acks=all write moves the watermark past the follower's log.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

@@ -144,9 +144,10 @@ func (f *transientFault) play() error {
 	return nil
 }
 
-// interruptDuringHeldCalls restarts or pauses f.follower in the middle of calls to coordsvc. It starts the calls while the
-// cluster is healthy, and holds back Kafka's responses until the follower is back but still out of sync. By then all
-// brokers respond, so coordsvc can notice the fault only if it reads the ISR a second time.
+// interruptDuringHeldCalls tests whether coordsvc reads the ISR a second time before it answers. First, it starts calls on
+// a healthy cluster, and stalls them by withholding Kafka's responses. Next, it restarts or pauses f.follower. Finally, it
+// releases the calls once the follower is running again, but still out of sync. All brokers respond by then, so only the
+// ISR shows the fault.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.heldCallPoller.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)

@@ -29,8 +29,9 @@ var (
 	closedConnection = regexp.MustCompile(`(?i)closed|reset|EOF|connection`)
 )
 
-// isJustified reports whether an injected network fault excuses an error or a warning from coordsvc while Kafka is
-// healthy. The text must fit that fault, and must not claim that Kafka is down.
+// isJustified reports whether an error or a warning from coordsvc is acceptable although Kafka is healthy. It is
+// acceptable if it describes a network fault that the drill has injected. For example, after a lost response, the answer
+// may mention a timeout. The answer must never claim that Kafka is down.
 func (s state) isJustified(answer string) bool {
 	// coordsvc must retry a request whose connection is cut, so an error is acceptable only after repeated cuts.
 	cutsRepeatedly := func(f fault) bool { return f.kind == cutConnection && f.count > 1 }
