@@ -182,7 +182,7 @@ func TestAPIVersionsResponseMayOmitTheThrottleTime(t *testing.T) {
 	require.Error(t, new(APIVersionsResponse).Decode(append(body, 0, 0, 0), 1), "an incomplete throttle time must be rejected")
 }
 
-func TestAPIHasNoVersionRangeIfTheApiVersionsResponseOmitsIt(t *testing.T) {
+func TestVersionNegotiationFailsIfTheBrokerLacksTheAPI(t *testing.T) {
 	m := &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyMetadata, 1, 12}, {APIKeyFindCoordinator, 0, 6}}}
 	got, ok := m.Range(APIKeyFindCoordinator)
 	require.True(t, ok)

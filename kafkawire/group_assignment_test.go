@@ -126,7 +126,7 @@ func TestGroupAssignmentSummarySurvivesEncodeAndDecode(t *testing.T) {
 	}
 }
 
-func TestDecodeDeduplicatesAPartitionAssignedToManyGroupMembers(t *testing.T) {
+func TestDuplicatePartitionAssignmentsDoNotWasteMemory(t *testing.T) {
 	shared := []int32{0, 2, 4, math.MaxInt32}
 	member := kmsg.DescribeGroupsResponseGroupMember{
 		ProtocolMetadata: (&kmsg.ConsumerMemberMetadata{Topics: []string{"a"}}).AppendTo(nil),

@@ -117,7 +117,7 @@ func TestPoolWithBootstrapAddressesOfTwoClustersUsesOnlyOneCluster(t *testing.T)
 	})
 }
 
-func TestHungBootstrapAddressDelaysOnlyTheFirstClusterIDCheck(t *testing.T) {
+func TestPoolWaitsOnlyOnceForAHungBootstrapServer(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].Pause()

@@ -91,7 +91,7 @@ func TestPoolDetectsSwappedBrokerAddressesEvenIfDescribeConfigsIsDenied(t *testi
 	}
 }
 
-func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
+func TestCoordinatorMovesDoNotTriggerFalseAddressWarnings(t *testing.T) {
 	// Simulate groups that have just moved from broker 1 to broker 2. Broker 1 has not noticed yet, and still answers
 	// OffsetFetch for them, so the pool could mistake it for broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
@@ -127,7 +127,7 @@ func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
 	}
 }
 
-func TestPoolStopsVerifyingNodeIDsAfterOneBrokerDeniesPermission(t *testing.T) {
+func TestPoolStopsAskingBrokersForTheirNodeIDIfAnACLForbidsIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := brokersDenyingConfigs(t, network, denyGroups)
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))

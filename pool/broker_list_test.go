@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestMetadataResponsesWithTheSameBrokersShareOneBrokerList(t *testing.T) {
+func TestIdenticalBrokerListsAreStoredOnlyOnce(t *testing.T) {
 	type brokers = []kafkawire.MetadataBroker
 	one := kafkawire.MetadataBroker{NodeID: 1, Host: "a", Port: 9092}
 	two := kafkawire.MetadataBroker{NodeID: 2, Host: "b", Port: 9092}

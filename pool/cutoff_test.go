@@ -46,7 +46,7 @@ func formCluster(stubs ...*kafkatest.Stub) {
 // The bootstrap address leads to broker 1, but the pool doesn't know which broker is behind it. Broker 3 then stops, and
 // disappears from Metadata. The pool could wrongly suspect that the address leads to broker 3, and that broker 3 has lost
 // the controllers. Fresh Metadata must clear up this suspicion, so that [Cluster.CutOff] reports nothing.
-func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
+func TestStoppedBrokerIsNotMistakenForANetworkPartition(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)

@@ -137,7 +137,7 @@ func TestBusyPoolStopsUsingAnAddressThatMovesToAnotherCluster(t *testing.T) {
 	})
 }
 
-func TestPoolUpdatesTheNodeIDOfAReassignedAddressEvenWithDiscoveryOff(t *testing.T) {
+func TestPoolNoticesWhenAnotherBrokerTakesOverAnAddress(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestPoolClassifiesEachKafkaAPIAsBlockingOrNonblocking(t *testing.T) {
+func TestRequestKindsTableCoversEverySupportedAPI(t *testing.T) {
 	for api := range kafkawire.APIKey(maxCountedKey) {
 		spoken := kafkawire.Supported(api)
 		isLogin := api == kafkawire.APIKeySaslHandshake || api == kafkawire.APIKeySaslAuthenticate

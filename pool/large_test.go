@@ -69,7 +69,7 @@ func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
 	return lease
 }
 
-func TestRaisedResponseSizeLimitIsResetWhenTheConnectionIsReleased(t *testing.T) {
+func TestReusedConnectionHasTheDefaultResponseSizeLimit(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB, too much for an ordinary lease

@@ -193,7 +193,7 @@ func TestDescribeConfigsIsSentOnlyAFewTimesInADayLongZooKeeperOutage(t *testing.
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
 }
 
-func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *testing.T) {
+func TestZooKeeperOutagePausesBackgroundConfigReads(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")
@@ -211,7 +211,7 @@ func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *t
 
 // A broker doesn't need ZooKeeper to answer DescribeConfigs with an empty list or an error. So after a ZooKeeper outage,
 // the pool must assume that ZooKeeper is still down until a broker returns a topic's configs.
-func TestResponseWithoutConfigsDoesNotProveThatZooKeeperIsBack(t *testing.T) {
+func TestPoolAssumesZooKeeperIsDownUntilAConfigReadSucceeds(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
@@ -249,7 +249,7 @@ func TestPoolCanBeSetNotToResendDescribeConfigsDuringAZooKeeperOutage(t *testing
 	}, func(cfg *Config) { cfg.OneHandler = true })
 }
 
-func TestLostConnectionPausesBackgroundDescribeConfigsOnlyTemporarily(t *testing.T) {
+func TestBackgroundConfigReadsResumeAfterALostConnection(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Hangup)

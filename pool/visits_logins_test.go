@@ -199,7 +199,7 @@ func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing
 	}
 }
 
-func TestPoolBacksOffAfterItsRequestForCredentialsIsRejected(t *testing.T) {
+func TestPoolBacksOffWhenTheIdentityProviderRejectsIt(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

@@ -96,7 +96,7 @@ func TestTryAcquireReturnsNilIfNoConnectionIsIdle(t *testing.T) {
 	})
 }
 
-func TestErrorSaysWhetherARequestedBrokerIsUnknownDownOrNoLongerListed(t *testing.T) {
+func TestErrorSaysWhyARequestedBrokerIsUnavailable(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))

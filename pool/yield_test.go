@@ -81,7 +81,7 @@ func TestLookupTakesTheOnlyConnectionFromALowPriorityCaller(t *testing.T) {
 	})
 }
 
-func TestLowPriorityRequestFailsEarlyIfMemoryForItsResponseIsDenied(t *testing.T) {
+func TestRequestFailsIfItsResponseExceedsTheMemoryBudget(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -145,7 +145,7 @@ func TestLargeLookupInfersMostCoordinatorsByHashingKeysToPartitions(t *testing.T
 
 // An authorizer may deny one key and allow other keys of the same partition, so one key's result doesn't apply to the
 // others.
-func TestLargeLookupDoesNotInferCoordinatorsIfACLsAreEnabled(t *testing.T) {
+func TestLookupAsksKafkaAboutEveryKeySoThatACLsApply(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		p.authorizer, p.denied = kafkawire.ErrClusterAuthorizationFailed, "group-777"
 		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
@@ -155,7 +155,7 @@ func TestLargeLookupDoesNotInferCoordinatorsIfACLsAreEnabled(t *testing.T) {
 
 // The Finder can derive one key's coordinator from another's only if it knows how the brokers map keys to partitions. Here
 // the brokers use an unexpected hash function or partition count, so the Finder must send all 1,000 keys to Kafka.
-func TestLookupSendsEveryKeyToKafkaIfBrokersHashKeysInAnUnexpectedWay(t *testing.T) {
+func TestLookupDoesNotGuessCoordinatorsIfKeyHashingIsUnknown(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
 		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
 		"one partition fewer":      func(key string) int32 { return partitionOf(key, partitionCount-1) },

@@ -245,7 +245,7 @@ func TestLookupReturnsAtItsDeadlineEvenIfWritingToTheBrokerBlocks(t *testing.T) 
 
 // Each broker returns an error code, but so late that the Finder has already sent the key to the next broker too. At the
 // deadline, the caller must still get that error code instead of a timeout.
-func TestLookupReturnsASlowBrokersErrorCodeInsteadOfATimeout(t *testing.T) {
+func TestLookupPrefersAKafkaErrorCodeToATimeoutError(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {

@@ -193,7 +193,7 @@ func TestLookupFailsFastIfBrokersStopSpeakingTheKafkaProtocol(t *testing.T) {
 // After brokers close two connections, the Finder suspects that a key is to blame, and retries with a short timeout. Here
 // the keys are fine, and the brokers need longer than that timeout to respond. The Finder must still find all
 // coordinators.
-func TestRetriedLookupWaitsLongEnoughForSlowBrokers(t *testing.T) {
+func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
 			for _, quick := range []int64{0, 1} {

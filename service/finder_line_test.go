@@ -41,7 +41,7 @@ func TestSmallAndLargeLookupsTakeTurnsFillingFindCoordinatorBatches(t *testing.T
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestReprioritizedKeyIsDequeuedOnlyOnce(t *testing.T) {
+func TestKeyMovedUpInTheQueueIsLookedUpOnlyOnce(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
@@ -120,7 +120,7 @@ func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
 
 // 200 calls each repeat the same key 5,000 times, and then give up. The Finder holds its mutex while it removes a call, so
 // the time for that must be linear in the number of keys.
-func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
+func TestCleanupAfterTimedOutLookupsIsFast(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	calls := make([]*findCall, 200)
 	for i := range calls {

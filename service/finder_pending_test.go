@@ -94,7 +94,7 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 
 // The Finder delays a batch to collect more keys only if the number of pending keys exceeds lingerAbove. Every copy of a
 // key counts toward that number.
-func TestDuplicateKeysCountTowardTheBatchingThreshold(t *testing.T) {
+func TestLookupsAreBatchedUnderLoadEvenIfAllAskForOneKey(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -191,7 +191,7 @@ func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 
 // The Finder splits a large call into many batches. They must not all wait for a connection at once, because the pool
 // rejects any waiters beyond MaxWaiters.
-func TestLargeLookupSucceedsEvenIfThePoolAllowsOnlyOneWaiter(t *testing.T) {
+func TestLargeLookupDoesNotOverloadTheConnectionPool(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {

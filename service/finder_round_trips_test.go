@@ -98,7 +98,7 @@ func (k *oldKafka) timeCall(keys []string) time.Duration {
 	return time.Since(began)
 }
 
-func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
+func TestLookupOfManyKeysIsFastEvenIfBrokersLackBatching(t *testing.T) {
 	for _, c := range []struct {
 		brokers, callers, keys int
 		roundTrips             float64 // above 1, because the requests of a connection are answered one after the other
@@ -151,7 +151,7 @@ func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 
 // On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
 // Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
-func TestLookupSendsKeysInSmallBatchesOnAFastNetwork(t *testing.T) {
+func TestLookupSpreadsItsKeysOverAllConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
 		kafka.meanCallTime(1, 3, 100) // lets the pool measure the latency

@@ -85,7 +85,7 @@ func TestAddressAdvertisedByTwoBrokersIsReportedAsAProblem(t *testing.T) {
 
 // Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. ListKeys must notice that from the
 // lists alone, because the simulated brokers don't reveal their ids in their configs.
-func TestListKeysMarksItsResultIncompleteIfTwoBrokersListTheSameGroups(t *testing.T) {
+func TestListKeysNoticesWhenTwoAddressesLeadToOneBroker(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: func(node int32, resp kafkawire.Response) {

@@ -84,7 +84,7 @@ func TestLookupErrorsStartWithTheClusterName(t *testing.T) {
 
 // All clusters share one limit on the calls in flight. A cluster that never responds must leave room for calls to the
 // other clusters.
-func TestUnresponsiveClusterUsesAtMostHalfOfTheInFlightLimit(t *testing.T) {
+func TestHungClusterDoesNotStarveCallsToOtherClusters(t *testing.T) {
 	stuck, stub := serviceOver(t)
 	waiting := make(chan struct{}, 10)
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { waiting <- struct{}{} })

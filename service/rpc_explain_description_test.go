@@ -39,7 +39,7 @@ func explainAll(t *testing.T, s *CoordinatorService, keyType coordsvcv1.KeyType,
 	return all
 }
 
-func TestExplainReportsTheStateTypeAndMembersOfAGroup(t *testing.T) {
+func TestExplainDescribesAGroupAndItsMembers(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, OddGroups: []kafkawire.ListedGroup{
 		{ID: "billing", Type: "classic", ProtocolType: "consumer", State: "PreparingRebalance"},
 		{ID: "connect", Type: "classic", ProtocolType: "connect", State: "Stable"},

@@ -114,7 +114,7 @@ func TestExplainReportsAnIncompleteTopicCheckIfAGroupHasOver100Topics(t *testing
 	}
 }
 
-func TestExplainSucceedsIfTopicMetadataExceedsTheMemoryLimit(t *testing.T) {
+func TestExplainGivesAPartialAnswerIfMemoryRunsShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := classicGroupOf(map[string]int32{"sales": 20_000}, func(*kafkawire.DescribedGroup) {})
 		s := newLink(t, layout, time.Millisecond).service(t)

@@ -283,7 +283,7 @@ func TestExplainOmitsTopicsThatTheCallerMayNotSee(t *testing.T) {
 	}
 }
 
-func TestExplainNoticesAGroupIDMistakenForATransactionalIDAndViceVersa(t *testing.T) {
+func TestExplainNoticesWhenTheUserGivesTheWrongKeyType(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"billing"}}
 	s := serviceOfLayout(t, layout)

@@ -145,7 +145,7 @@ func TestLaterPagesOfListKeysReuseTheGroupListOfTheFirstPage(t *testing.T) {
 	require.Equal(t, []int{2, 2}, []int{first.readCount(), instances[1].readCount()})
 }
 
-func TestOverlappingPaginatedListingsKeepOnlyOneGroupListInMemory(t *testing.T) {
+func TestClientsPagingThroughGroupsShareOneCachedList(t *testing.T) {
 	b, reserved := newGroupBroker(t, []string{"a", "b"}), 0
 	ctx := WithReserve(WithoutLinger(t.Context()), func(int64) func() {
 		reserved++
@@ -175,7 +175,7 @@ func TestListKeysReturnsSeveralPagesIfKeysAreVeryLong(t *testing.T) {
 	require.Len(t, pages, 3)
 }
 
-func TestListKeysMarksTheListIncompleteAfterErrorsOtherThanACLDenials(t *testing.T) {
+func TestListKeysSaysWhenItsListIsIncomplete(t *testing.T) {
 	all, req := []string{"a", "b", "c"}, &coordsvcv1.ListKeysRequest{PageSize: 1, Timeout: durationpb.New(200 * time.Millisecond)}
 	incomplete := func(ctx context.Context, req *coordsvcv1.ListKeysRequest, b *groupBroker, before func(page int)) (flags []bool) {
 		_, pages := listAllPages(ctx, t, req, func(page int) *groupBroker {

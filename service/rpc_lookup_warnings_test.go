@@ -176,7 +176,7 @@ func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 
 // The only bootstrap broker is broker 2, which is fenced and returns stale responses. When a lookup is repeated, as in the
 // watch command, every repetition must return the new coordinator, broker 3.
-func TestRepeatedLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
+func TestLookupsStayCorrectWhileTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	synctest.Test(t, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestOkToStopSaysUnknownIfAnInternalTopicMissingFromMetadataMightExist(t *testing.T) {
+func TestOkToStopSaysUnknownIfAnInternalTopicMayBeHidden(t *testing.T) {
 	t.Parallel()
 
 	const slowLink = 300 * time.Millisecond

@@ -37,7 +37,7 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestClusterHealthCheckWarnsIfAskedAboutAnUnregisteredQuorumObserver(t *testing.T) {
+func TestClusterHealthCheckWarnsWhenItGuessesThatANodeIsAController(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
 		whole, warns   bool

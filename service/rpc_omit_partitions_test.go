@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestOmittingPartitionsLeavesTheRestOfTheOkToStopResponseUnchanged(t *testing.T) {
+func TestOmitPartitionsOptionOnlyRemovesThePartitionList(t *testing.T) {
 	for _, scene := range []string{"staging", "one-down", "behind"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newLink(t, democluster.Scene(scene), time.Millisecond).service(t)

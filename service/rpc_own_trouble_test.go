@@ -194,7 +194,7 @@ func TestBrokerThatOnlyCoordsvcCannotReachIsNotReportedAsDown(t *testing.T) {
 	}
 }
 
-func TestFailedLoginAtTheCoordinatorIsNotReportedAsAnOutage(t *testing.T) {
+func TestWrongSASLPasswordIsNotReportedAsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish
 		network := kafkatest.NewNetwork()

@@ -108,7 +108,7 @@ func TestOkToStopReturnsSafeWhenAReassignmentFinishesDuringTheCall(t *testing.T)
 	})
 }
 
-func TestOkToStopOnlyWarnsIfAnotherBrokerHasABrokenCoordinator(t *testing.T) {
+func TestOkToStopSaysSafeDespiteAnUnrelatedCoordinatorFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop

@@ -45,7 +45,7 @@ func TestExplainSuggestsAKeyTheCallerMaySeeEvenIfForbiddenKeysAreMoreSimilar(t *
 	require.Equal(t, "z-billing-dialy", suggestion(t.Context(), t, s, "z-", "z-billing-daily"))
 }
 
-func TestCachedKeySuggestionIsNotSharedBetweenCallers(t *testing.T) {
+func TestTypoSuggestionsDoNotLeakBetweenUsers(t *testing.T) {
 	groups := []string{"a-billing", "b-billing"}
 	for n := range 5_000 { // the service caches a suggestion only if the list of groups is long
 		groups = append(groups, fmt.Sprint("other-", n))

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestRPCReturnsCanceledIfTheClientCancelsWhileTopicsAreBeingChecked(t *testing.T) {
+func TestClientCanCancelASafetyCheckMidway(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
 	patterns := []string{"order?"}
 	listPartitions := func(patterns []string) func(context.Context) error {
@@ -49,7 +49,7 @@ func TestRPCReturnsCanceledIfTheClientCancelsWhileTopicsAreBeingChecked(t *testi
 	}
 }
 
-func TestOkToStopAndClusterHealthCheckGetAGracePeriodAfterTheTimeout(t *testing.T) {
+func TestSafetyChecksGetExtraTimeToFinishAfterTheDeadline(t *testing.T) {
 	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")

@@ -116,7 +116,7 @@ func TestOkToStopQuicklyReportsThatZooKeeperIsNotResponding(t *testing.T) {
 	})
 }
 
-func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T) {
+func TestLookupErrorSaysThatZooKeeperIsProbablyDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		for _, first := range []string{"denied", "b", "c"} {
 			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, first)

@@ -18,9 +18,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// TestOpenAPITimeoutPatternAndErrorSchemaMatchTheService compares the service with those parts of the OpenAPI document
+// TestOpenAPISpecDescribesTimeoutsAndErrorsCorrectly compares the service with those parts of the OpenAPI document
 // that generated clients enforce or depend on.
-func TestOpenAPITimeoutPatternAndErrorSchemaMatchTheService(t *testing.T) {
+func TestOpenAPISpecDescribesTimeoutsAndErrorsCorrectly(t *testing.T) {
 	t.Parallel()
 	document, err := openapi3.NewLoader().LoadFromData(openapi.JSON3)
 	require.NoError(t, err)

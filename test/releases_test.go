@@ -32,7 +32,7 @@ type release struct {
 	// 1,000).
 	brokers, bulk int
 	// stopsBroker makes TestKafkaLookups also test lookups while a broker stops (see [manyKeysWhileBrokerStops]). Kafka
-	// 2.4.1 and 4.4.0 don't need it. TestKafkaOkToStopPredictsTheNewLeaders already stops a broker on those versions, and
+	// 2.4.1 and 4.4.0 don't need it. TestKafkaElectsTheLeadersThatOkToStopPredicted already stops a broker on those versions, and
 	// runs the same subtest.
 	stopsBroker bool
 	// partitions is the partition count of each internal topic. Zero means kafkatest.FewPartitions.

@@ -14,7 +14,7 @@ import (
 // The repair in docs/repairs.md needs the leader epochs of each surviving broker, even one that is briefly
 // unreachable, for example during a long garbage collection. So the shell function check_hosts must fail if
 // hosts.txt leaves out such a broker.
-func TestRepairScriptFailsIfItsHostListOmitsASurvivingBroker(t *testing.T) {
+func TestRepairScriptRejectsAnIncompleteListOfBrokers(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "sh", "jq")
 

@@ -156,7 +156,7 @@ func runBash(t *testing.T, script string, env ...string) (string, error) {
 
 // The probe searches the response for "whole":true, and a response can quote names from the request or from Kafka. Such a
 // name must not fool the probe. It can't, because JSON escapes the quotation marks in the name.
-func TestStartupProbeDoesNotMistakeAnEchoedQueryParameterForAHealthyCluster(t *testing.T) {
+func TestStartupProbeIsNotFooledByTextThatLooksLikeSuccess(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
 	require.NoError(t, cluster.Change(brokerOneLags))
@@ -173,7 +173,7 @@ func TestStartupProbeDoesNotMistakeAnEchoedQueryParameterForAHealthyCluster(t *t
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestOnlyOneResponseFieldCanMatchTheTextThatTheStartupProbeLooksFor(t *testing.T) {
+func TestStartupProbeCannotMatchTheWrongJSONField(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {

@@ -13,7 +13,7 @@ import (
 
 // After a broker stops or crashes, each partition must get the leader that ok-to-stop predicted. Other checks that need
 // three brokers run here as subtests, because such a cluster is slow to start.
-func TestKafkaOkToStopPredictsTheNewLeaders(t *testing.T) {
+func TestKafkaElectsTheLeadersThatOkToStopPredicted(t *testing.T) {
 	for version, partitions := range map[string]int{"2.4.1": kafkatest.FewPartitions, "4.4.0": 50} {
 		t.Run(version, func(t *testing.T) {
 			kafkatest.RequireReal(t, version)

@@ -151,7 +151,7 @@ func TestLookupFailsIfTheBrokerAddressIsAWebServer(t *testing.T) {
 }
 
 // A KRaft controller responds to ApiVersions, but doesn't support FindCoordinator.
-func TestLookupErrorSaysThatAServerWithoutFindCoordinatorMayBeAKRaftController(t *testing.T) {
+func TestLookupErrorHintsThatTheServerMayBeAController(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RemoveAPI(kafkawire.APIKeyFindCoordinator)
 	got := coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "orders", "payments")

@@ -16,7 +16,7 @@ import (
 
 // If the settings leave it unclear whether the user means the demo or another cluster, ok-to-stop and is-whole must refuse
 // to run. Otherwise a user could mistake a result about the demo for a result about their own cluster.
-func TestOkToStopAndIsWholeCommandsRejectSettingsThatMixDemoAndRealClusters(t *testing.T) {
+func TestSafetyChecksRefuseToMixDemoAndRealClusterSettings(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "

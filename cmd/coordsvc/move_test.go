@@ -127,7 +127,7 @@ func TestServiceDropsItsCachedStateWhenItSwitchesClusters(t *testing.T) {
 	})
 }
 
-func TestServiceRemembersTopicsAndMissingBrokersAfterAKafkaOutage(t *testing.T) {
+func TestServiceKeepsCachedMetadataAfterAKafkaOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -173,7 +173,7 @@ func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	}
 }
 
-func TestCommandsGiveTheSameResultsWithOrWithoutALoadBalancerInARollingRestart(t *testing.T) {
+func TestLoadBalancerDoesNotAffectResultsWhileBrokersRestart(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -193,7 +193,7 @@ func TestCommandsGiveTheSameResultsWithOrWithoutALoadBalancerInARollingRestart(t
 	})
 }
 
-func TestBootstrappingFromAnIsolatedBrokerDoesNotChangeCommandOutput(t *testing.T) {
+func TestStaleBootstrapBrokerDoesNotAffectResults(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

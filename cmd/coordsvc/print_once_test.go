@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestTableReplacesUnderReplicatedRowsWithACountIfAPartitionHasNoLeader(t *testing.T) {
+func TestPartitionTableSummarizesMinorProblemsDuringAnOutage(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {

@@ -43,7 +43,7 @@ func (s *stage) behindKroxylicious(t *testing.T, code kafkawire.ErrorCode, first
 	return &proxied
 }
 
-func TestCommandsWorkWhenAProxyAnswersOnBehalfOfDeadBrokers(t *testing.T) {
+func TestCommandsReportBrokerOutagesCorrectlyThroughAProxy(t *testing.T) {
 	for _, tc := range []struct {
 		scene, command string
 		exit           int

@@ -102,7 +102,7 @@ func TestErrorsMentionTheTLSServerNameSettingForBrokersBehindAnIngress(t *testin
 	})
 }
 
-func TestClusterHealthCheckNamesTheBrokerThatAnIngressWronglyRoutesTo(t *testing.T) {
+func TestClusterHealthCheckReportsAMisroutedBrokerAddress(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		_, flags := n.startIngress(t, map[string]int{"kafka-3.test": 3})
 

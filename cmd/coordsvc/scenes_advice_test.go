@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestFollowingAdviceToIgnoreAProblemRemovesItFromTheOutput(t *testing.T) {
+func TestSuggestedFlagsSuppressTheReportedProblems(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {

@@ -234,7 +234,7 @@ var scenes = map[string][]sceneRow{
 }
 
 // This test runs each command with and without --server, and compares the results with the REST API and the web console.
-func TestCommandsAgreeWithRESTAndTheConsoleInAllSimulatedScenes(t *testing.T) {
+func TestCLIAndRESTAndWebConsoleGiveTheSameAnswersInAllScenes(t *testing.T) {
 	t.Parallel()
 	for name := range scenes {
 		t.Run(name, func(t *testing.T) {

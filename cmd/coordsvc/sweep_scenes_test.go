@@ -153,7 +153,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopDetectsASingleMisconfiguredOrFaultyBrokerInSimulatedScenes(t *testing.T) {
+func TestOkToStopRefusesInScenesWithOneFaultyBroker(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

@@ -225,7 +225,7 @@ func BenchmarkRefusals(b *testing.B) {
 	}
 }
 
-func TestPolicyRuleGrantsTopicPrefixesOnlyToItsCallersOnItsClusters(t *testing.T) {
+func TestPolicyLimitsTopicAccessByCallerAndCluster(t *testing.T) {
 	p, err := parsePolicy([]byte(`rules:
   - {callers: ["*"], prefixes: [""]}
   - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})

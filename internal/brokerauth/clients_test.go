@@ -190,7 +190,7 @@ func TestOAuthOptionsInTheJAASConfigChooseTheGrantType(t *testing.T) {
 	}
 }
 
-func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
+func TestEnvVarsAreAFallbackForMissingOAuthSettings(t *testing.T) {
 	f := newTestDir(t)
 	endpoint := httptest.NewServer(http.HandlerFunc(echoTokenEndpoint))
 	defer endpoint.Close()
@@ -234,7 +234,7 @@ func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
 	}
 }
 
-func TestTokenEndpointCAMayComeFromATruststoreInlineTextOrADirectory(t *testing.T) {
+func TestOAuthClientLoadsCACertificatesInSeveralFormats(t *testing.T) {
 	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")
 	endpoint := httptest.NewUnstartedServer(http.HandlerFunc(echoTokenEndpoint))

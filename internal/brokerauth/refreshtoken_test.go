@@ -98,7 +98,7 @@ func TestRefreshTokenIsUsedOnlyOnceIfSeveralClustersLogInConcurrently(t *testing
 	all.Wait()
 }
 
-func TestRotatedRefreshTokenIsKeptWhenTheDialIsCanceledMidFetch(t *testing.T) {
+func TestCancelingALoginDoesNotLoseTheNewRefreshToken(t *testing.T) {
 	for name, test := range map[string]struct{ fileMeanwhile, want string }{
 		"same file": {"a", "us:a+"},
 		"new file":  {"b", "us:b"},

@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestConfigEntriesIncludeTheSettingsThatANamedClusterInherits(t *testing.T) {
+func TestConfigListingIncludesInheritedSettings(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestIgnoringTheKafkaConfigSectionAlsoIgnoresTheClustersSection(t *testing.T) {
+func TestLoadSkipsClustersWhenToldToIgnoreKafkaSettings(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())
@@ -139,7 +139,7 @@ clusters:
 
 // A named cluster must not inherit the shared password if the cluster's protocol has no SASL, or if it sets another
 // username.
-func TestClusterWithItsOwnUsernameOrNoSASLDoesNotInheritTheSharedPassword(t *testing.T) {
+func TestClusterInheritsTheDefaultPasswordOnlyWithTheDefaultUsername(t *testing.T) {
 	client := writeProperties(t, "PLAINTEXT", "")
 	shared := "kafka: {brokers: ['SASL_SSL://k:1'], sasl: {mechanism: PLAIN, username: common, password: hunter2}}\nclusters:\n"
 	load := func(cluster string) (*Loaded, error) {

@@ -101,7 +101,7 @@ func countLeafFields(t reflect.Type) (n int) {
 	return n
 }
 
-func TestSettingReportsItsFlagNameEnvVarSectionAndSummary(t *testing.T) {
+func TestFlagAndEnvVarNamesAreDerivedFromTheSettingName(t *testing.T) {
 	s := find(table, "pool.max-connections-per-broker")
 	require.Equal(t, "pool-max-connections-per-broker", s.Flag())
 	require.Equal(t, "COORDSVC_POOL_MAX_CONNECTIONS_PER_BROKER", s.Env())

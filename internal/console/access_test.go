@@ -69,7 +69,7 @@ func TestAuthorizationHeaderIsUsedIfTheCookieIsInvalid(t *testing.T) {
 	c.get("keys?cluster=staging").requireText(t, http.StatusOK, "token:billing Sign out")
 }
 
-func TestSessionCookiesCanHoldALargeJWTButAnExpiredJWTIsRejected(t *testing.T) {
+func TestUserCanSignInWithALargeJWT(t *testing.T) {
 	issuer := oidctest.Start(t)
 	c := startAsOnCall(t, func(cfg *server.Config) {
 		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}}

@@ -111,7 +111,7 @@ func brokersPage(partitions ...string) reply {
 	return record(console.New(runningAPI{scriptedAPI{json: json}}, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/brokers")
 }
 
-func TestBrokersPageComparesTheBusiestBrokerWithAnEvenDistribution(t *testing.T) {
+func TestBrokersPageShowsHowUnevenlyGroupsAreSpread(t *testing.T) {
 	for keys, want := range map[[2]int]string{
 		{4, 0}:   "Broker 1 coordinates 4 of 4 groups. Checked",
 		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share would be 11.",

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestTimeoutIsExtendedByASharedDNSQueryButNotByAnUnrelatedOne(t *testing.T) {
+func TestTimeSpentWaitingForDNSDoesNotCountTowardATimeout(t *testing.T) {
 	for name, c := range map[string]struct {
 		isShared bool
 		want     time.Duration

@@ -169,7 +169,7 @@ func (r *round) requireRemedy(b diagnosis) {
 	}
 }
 
-func TestAdviceParserTakesTheActionAndBrokersFromTheFirstSentence(t *testing.T) {
+func TestAdviceTextIsParsedIntoAnActionAndBrokerIDs(t *testing.T) {
 	for _, test := range []struct {
 		advice  string
 		remedy  remedy

@@ -27,7 +27,7 @@ import (
 // Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0. If
 // values.yaml already has a 0, the test uses 1 instead. Each change must either alter the output, or be rejected with an
 // error that names the value.
-func TestHelmChartDoesNotSilentlyIgnoreBooleanOrNumericValues(t *testing.T) {
+func TestEveryBooleanAndNumericHelmValueHasAnEffect(t *testing.T) {
 	bases := valuesFiles(t)
 	program := helms["Helm 4"]
 	before := map[string]string{}
@@ -352,7 +352,7 @@ policy: {rules: [{callers: ["token:a"], prefixes: [""]}]}
 
 // A new checksum annotation restarts the Pods. Changed settings need that restart, but a changed policy doesn't, because
 // coordsvc reloads the policy file.
-func TestPodChecksumChangesWithSettingsButNotWithTheAccessPolicy(t *testing.T) {
+func TestConfigChangeRestartsPodsButPolicyChangeDoesNot(t *testing.T) {
 	checksum := func(values string) string {
 		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["mtls"]}, valuesArgs(t, values)...)...)
 		return one[*appsv1.Deployment](t, decode(t, out)).Spec.Template.Annotations["checksum/config"]

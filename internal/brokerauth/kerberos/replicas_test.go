@@ -76,7 +76,7 @@ func TestLoginFallsBackToAReplicaIfThePrimaryKDCFails(t *testing.T) {
 	}
 }
 
-func TestRefusedServiceTicketRequestIsNotRetriedAtThePrimaryKDC(t *testing.T) {
+func TestUnknownServiceErrorIsNotRetriedOnAnotherKDC(t *testing.T) {
 	primary := serveTCP(t, func(encoded []byte) []byte {
 		assert.Error(t, new(messages.TGSReq).Unmarshal(encoded))
 		return nil

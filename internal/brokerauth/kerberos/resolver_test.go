@@ -62,7 +62,7 @@ func TestWrongKeytabCausesOnlyOneFailedLoginEvenIfDNSIsSlow(t *testing.T) {
 	}
 }
 
-func TestDNSTimeoutForAKDCIsReportedAsAnOutageOnlyIfNoOtherKDCAnswers(t *testing.T) {
+func TestLoginTriesTheNextKDCWhenDNSHangs(t *testing.T) {
 	kdc := refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED)
 
 	took, err := beginWithDNS(t, dnstest.Dead, withHostName(kdc))

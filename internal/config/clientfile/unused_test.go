@@ -134,7 +134,7 @@ func TestErrorPointsOutANoBreakSpaceInTheJAASConfig(t *testing.T) {
 	require.Contains(t, strings.Join(mistakes, ""), "no-break space")
 }
 
-func TestConfigProviderErrorsHideAPathOrVariableNameThatMayBeASecret(t *testing.T) {
+func TestConfigProviderErrorsDoNotLeakSecrets(t *testing.T) {
 	providers := "config.providers=file,dir,env\n"
 	for name, class := range map[string]string{"file": "File", "dir": "Directory", "env": "EnvVar"} {
 		providers += "config.providers." + name + ".class=" + providerPackage + class + "ConfigProvider\n"

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestProxyAndCoordsvcEnvVarsAreHiddenFromSubprocessesExceptBuildTools(t *testing.T) {
+func TestDeveloperEnvVarsDoNotLeakIntoProgramsUnderTest(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("this test needs sh")
 	}

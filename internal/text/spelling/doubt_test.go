@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestFilePathWithQuotesPlaceholdersOrLostBackslashesGetsAWarning(t *testing.T) {
+func TestCommonMistakesInFilePathsGetAWarning(t *testing.T) {
 	for want, values := range map[string][]string{
 		"quotes":      {`"a"`, `'a'`, "“a”", "‘a’", `"it's"`},
 		"placeholder": {"${A}", "${a:-b}", "x${env:A}y", "$PASSWORD", "$(cat file)", "%PASSWORD%", "{{ API_SECRET }}", "<your password>"},

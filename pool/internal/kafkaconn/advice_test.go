@@ -81,7 +81,7 @@ func TestReauthenticationErrorSuggestsCheckingWhetherCoordsvcWasPaused(t *testin
 
 // When a broker is at a connection limit, the symptoms resemble those of a wrong security protocol. The error must name
 // the limit, and must not tell the user to change the protocol.
-func TestConnectionLimitIsNotMistakenForAWrongSecurityProtocol(t *testing.T) {
+func TestDialErrorSaysTheBrokerMayBeAtItsConnectionLimit(t *testing.T) {
 	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {
 		for _, protocol := range []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
 			for history, hasWorked := range map[string]bool{"new": false, "known": true} {

@@ -39,7 +39,7 @@ func TestUnansweredDescribeConfigsRequestIsSentAgain(t *testing.T) {
 	})
 }
 
-func TestExplainRetriesAnUnansweredDescribeConfigsIfTheOffsetsTopicIsMissing(t *testing.T) {
+func TestExplainStillFindsTheCauseIfOneRequestGetsNoResponse(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		s.topics = nil

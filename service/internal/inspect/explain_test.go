@@ -232,7 +232,7 @@ func TestShareKeysAreRejectedIfTheBrokersAreTooOld(t *testing.T) {
 	})
 }
 
-func TestExplainSuggestsBrokerDiscoveryForAnUnknownCoordinatorAddress(t *testing.T) {
+func TestExplainSuggestsTurningOnDiscoveryToReachTheCoordinator(t *testing.T) {
 	s := newFakeCluster(t)
 	s.useLeadersAsCoordinators(t, s.inspector(t))
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0]), Dial: s.network.DialContext})

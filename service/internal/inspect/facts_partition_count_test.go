@@ -68,7 +68,7 @@ func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 
 // Broker 1 uses an old partition count, and answers coordsvc's test keys with NOT_COORDINATOR. That must not be mistaken
 // for loading. Broker 2 really is loading its groups, so it must be the only broker in Survey.Loading.
-func TestBrokerWithAStalePartitionCountIsNotReportedAsALoadingCoordinator(t *testing.T) {
+func TestBrokerThatAnswersNotCoordinatorIsNotReportedAsLoading(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		i := s.inspector(t)

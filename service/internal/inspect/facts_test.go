@@ -152,7 +152,7 @@ func TestConcurrentCallsShareOneMetadataRequestForAllTopics(t *testing.T) {
 	}
 }
 
-func TestTopicsHiddenByACLsAreDetectedThroughDescribeLogDirs(t *testing.T) {
+func TestTopicsHiddenByACLsAreDetected(t *testing.T) {
 	stored := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{{Topics: []kafkawire.LogDirTopic{
 		{Name: "__consumer_offsets"}, {Name: "orders"}, {Name: "denied"}, {Name: "just-deleted"},
 	}}}}
@@ -181,7 +181,7 @@ func TestTopicsHiddenByACLsAreDetectedThroughDescribeLogDirs(t *testing.T) {
 	}
 }
 
-func TestListPartitionReassignmentsIsSentOnlyIfAReplicaIsOutOfSync(t *testing.T) {
+func TestReassignmentsAreNotListedWhileAllReplicasAreInSync(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		move := kafkawire.Reassignment{Replicas: []int32{1, 2, 3}, Adding: []int32{3}}
@@ -219,7 +219,7 @@ func TestUnansweredDescribeQuorumDoesNotMarkBrokersUnhealthy(t *testing.T) {
 	})
 }
 
-func TestQuorumVoterLagIsMeasuredByTimeWithOffsetsAsAFallback(t *testing.T) {
+func TestLaggingQuorumVotersAreDetected(t *testing.T) {
 	read := func(voters ...kafkawire.QuorumReplica) *Quorum {
 		for n := range voters {
 			voters[n].NodeID = int32(n + 1)
@@ -261,7 +261,7 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 // If brokers deny access to their configs, coordsvc gets each broker's default min.insync.replicas by asking for a topic's
 // configs. With ZooKeeper, these requests are sent one at a time, so 30 slow brokers take too long. The default must then
 // be reported as not checked.
-func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
+func TestTimeoutWhileReadingMinISRIsReported(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		// In this case, Kafka lets coordsvc read broker configs. coordsvc asks all 30 brokers in parallel, and gets each one's
 		// min.insync.replicas before the deadline. So the expected Cause is empty.

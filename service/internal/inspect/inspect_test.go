@@ -198,7 +198,7 @@ func TestInspectorAvoidsAutoCreatingInternalTopicsOnOldKafka(t *testing.T) {
 	}
 }
 
-func TestUnreadableInternalTopicPartitionsOrConfigsAreReportedWithTheCause(t *testing.T) {
+func TestReportSaysWhyAnInternalTopicCouldNotBeChecked(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		want   []string
@@ -421,7 +421,7 @@ func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	}
 }
 
-func TestGeneratingAKeyForANonexistentPartitionDoesNotLoopForever(t *testing.T) {
+func TestProbingANonexistentPartitionDoesNotLoopForever(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 
 	require.Equal(t, []string{probeKey}, topic.madeUpKeys([]int32{50}))

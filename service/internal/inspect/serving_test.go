@@ -13,7 +13,7 @@ import (
 
 // Broker 2 answers NOT_COORDINATOR for a partition that coordsvc thinks it leads, and points to broker 3. If broker 2's
 // Metadata confirms a leader change, coordsvc must report the partition as not checked, and advise a retry.
-func TestClusterHealthCheckAdvisesARetryIfTheLeaderHasJustChanged(t *testing.T) {
+func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

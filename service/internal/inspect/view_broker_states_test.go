@@ -46,7 +46,7 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 // While the controller quorum is down, the pool can drop a broker and soon add it back. Here a request to broker 3 has
 // failed in between, which leaves the broker in the state BrokerNotChecked. If broker 3 is dead, VisitMissing must change
 // the state to BrokerDown. If broker 3 is running, the state must not change.
-func TestBrokerIsCheckedAgainAfterItRejoinsThePool(t *testing.T) {
+func TestDeadBrokerIsDetectedEvenAfterAnInconclusiveCheck(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

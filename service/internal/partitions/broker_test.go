@@ -104,7 +104,7 @@ func TestUnknownQuorumStateDoesNotLeadToHarmfulRestartAdvice(t *testing.T) {
 	}
 }
 
-func TestUnreachableBrokerCountsAsStartingOnlyIfItFetchesTheMetadataLog(t *testing.T) {
+func TestStartingBrokerIsDistinguishedFromADeadOne(t *testing.T) {
 	for quorum, want := range map[Hearing]bool{QuorumHears: true, QuorumCatchingUp: true, QuorumLost: false, QuorumOmits: false, QuorumUnknown: false, QuorumSilent: false} {
 		require.Equal(t, want, Observation{Reply: ReplyUnreachable, Quorum: quorum}.Broker().IsStarting(), quorum)
 	}

@@ -57,7 +57,7 @@ func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testi
 
 // If a Kafka request times out while it waits for memory, the whole API call must fail. If the request is canceled
 // instead, the call must continue, because coordsvc sometimes asks two brokers and cancels the slower request.
-func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
+func TestCallSurvivesCancelingARedundantKafkaRequest(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

@@ -124,7 +124,7 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 // A pattern in --ignore-topic must start with two underscores to match an internal topic, so that "*" can't
 // skip such a topic by accident. Tiered storage's __remote_log_metadata must count as internal here,
 // although Kafka doesn't mark it so.
-func TestOkToStopStillChecksTheRemoteLogMetadataTopicIfToldToIgnoreAllTopics(t *testing.T) {
+func TestWildcardDoesNotMakeOkToStopIgnoreTheTieredStorageTopic(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`

@@ -59,7 +59,7 @@ var _ = []any{
 	coordsvcv1.RegisterCoordinatorServiceServer,
 }
 
-func TestOldAndNewImportPathsShareARequestTypeAndTheProtoDescriptor(t *testing.T) {
+func TestGoAPITypesAreStillAvailableAtTheOldImportPath(t *testing.T) {
 	require.IsType(t, &client.GetCoordinatorRequest{}, &coordsvcv1.GetCoordinatorRequest{})
 	require.Equal(t, client.File_coordsvc_v1_coordinators_proto, coordsvcv1.File_coordsvc_v1_coordinators_proto)
 }
