@@ -143,7 +143,7 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 }
 
 // newCLI returns the command definitions for kong. Settings flags, such as --kafka-brokers, are numerous enough to slow
-// kong down. So newCLI takes the command line, and adds those flags only to the command that is about to run.
+// kong down. So if the command line begins with a command that takes those flags, newCLI adds them only to that command.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
