@@ -27,8 +27,8 @@ const (
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// primaryKDCHeadStart is how long a primary KDC may be silent before the next KDC gets the request too. It is longer
-	// than nextKDCAfter, because a primary may be in a distant data center.
+	// primaryKDCHeadStart is how long a primary KDC may be silent before the next KDC gets the request too. It applies only
+	// to the first request of a login. It is longer than nextKDCAfter, because a primary may be in a distant data center.
 	primaryKDCHeadStart = time.Second
 	// maxReply limits a KDC's reply over TCP, in bytes. Even the ticket of an account in many Active Directory groups
 	// is far smaller.
