@@ -291,7 +291,8 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster without its own value for the setting at path. Such a cluster uses the
-// value from the shared kafka section. Callers may reset an inherited value that doesn't suit the cluster, instead of
-// reporting a mistake. For example, a cluster without TLS has no use for a shared CA file.
+// inherits reports whether l is a named cluster without its own value for the setting at path. Such a
+// cluster normally uses the value from the shared kafka section (but see [displacedSettings]). Callers may
+// reset an inherited value that doesn't suit the cluster, instead of reporting a mistake. For example, a
+// cluster without TLS has no use for a shared CA file.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

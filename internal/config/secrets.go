@@ -103,8 +103,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // A user may paste a secret where a file path belongs. If no such file exists and the value may be a secret, hideSecret
 // overwrites the setting with redacted text that errors can safely show.
 //
-// A user may indent a line such as "password: hunter2" too far, so that YAML appends it to the unquoted value above.
-// [Loaded.Entries] would then reveal the password, so hideSecret makes it show only the value's first line.
+// A user may put a secret on a line of its own and indent it too far, so that YAML appends it to the unquoted value above.
+// For a text setting, hideSecret therefore makes [Loaded.Entries] show only the value's first line.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

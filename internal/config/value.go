@@ -15,7 +15,7 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// If a user indents a line such as "password: hunter2" too far, YAML appends it to the unquoted value above. So only the
+	// If a secret is on a line of its own and is indented too far, YAML appends it to the unquoted value above. So only the
 	// first line of an unquoted multi-line value is safe to show. firstLine holds that line, and is "" for any other value.
 	firstLine string
 }
