@@ -7,9 +7,9 @@
 // ignored TLS and login configs that may matter (unused.go), and about values that look like mistakes (doubts.go).
 //
 // A properties file can contain secrets and certificates inline, and coordsvc should pick up changes to them without a
-// restart. So the function Read returns the file's path in place of each such value, for example in the setting
-// kafka.sasl.password-file. File.Text later extracts the value from the file. Reloading doesn't work for a pipe, which can
-// be read only once.
+// restart. So where a setting such as kafka.sasl.password-file would hold such a value, the function Read returns the
+// file's path instead. File.Text later extracts the value from the file. Reloading doesn't work for a pipe, which can be
+// read only once.
 //
 // # Terms
 //
