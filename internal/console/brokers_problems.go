@@ -31,7 +31,8 @@ var healthNotices = []struct {
 	{notChecked, " may be unable to commit.", warn},
 }
 
-// problemNotices returns a notice for each current problem of the cluster, worst first.
+// problemNotices returns the notices about unhealthy brokers and partitions, worst first. It leaves the problems in
+// ListBrokersResponse.Problems to addressProblems.
 func (t *brokerTable) problemNotices(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
 		n := notice{
@@ -175,8 +176,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that are not safe to stop and that share a partition with a failed broker. For example,
-// if a partition has replicas 1 and 2, and broker 1 is down, the partition now depends on broker 2.
+// mustStayUp returns the brokers that are not safe to stop and that are in-sync replicas of a failed broker's partition.
+// For example, if a partition has replicas 1 and 2, and broker 1 is down, the partition now depends on broker 2.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// A broker that has left the cluster gets a disabled checkbox. But while coordsvc can't reach the cluster, the broker
-		// may have returned unnoticed, so the checkbox stays enabled.
+		// A broker that has left the cluster gets a disabled checkbox, unless the box is already checked. But while coordsvc
+		// can't reach the cluster, the broker may have returned unnoticed, so the checkbox stays enabled.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
