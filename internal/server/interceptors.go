@@ -97,8 +97,8 @@ const requestIDHeader = "x-request-id"
 
 // requestID returns the interceptor that takes the caller's request id, or creates one, and sends it back in the response.
 //
-// The request id goes into the response's trailers. A unary call also gets the id in its headers, but only if the call
-// succeeds. Sending headers with a failure would keep gRPC clients from retrying the call (gRFC A6).
+// The request id goes into the response's trailers. It also goes into the headers, but only if a unary call succeeds or a
+// stream sends a message. Sending headers with a failure would keep gRPC clients from retrying the call (gRFC A6).
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
 		var offered string

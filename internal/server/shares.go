@@ -88,7 +88,7 @@ func (s *shareLimiter) of(cluster string) *clusterShare {
 
 // sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's capacity. It
 // refuses a call that would exceed the limits described at [shareLimiter]. An expensive call, such as OkToStop, may wait
-// in a queue for up to half of its timeout. The call counts against the limits until [permit.release] runs.
+// in a queue for up to half of its timeout. The call counts against the limits until [permit.releaseShare] runs.
 func sharing(s *shareLimiter) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
