@@ -27,8 +27,8 @@ type Sources struct {
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
 // maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. Beyond the limit, the
-// brokers with the highest ids are added up under the label value "other". The limit doesn't apply to the metric for
-// failed disks.
+// brokers with the highest ids are added up under the label value "other". The metric for failed disks has no "other". It
+// shows a broker beyond the limit only if that broker has a failed disk.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
@@ -134,8 +134,8 @@ func (ch scrape) collectPool(s pool.Stats) {
 }
 
 // collectBrokers reports the connections and the reachability of each broker. While a broker is changing its address, two
-// endpoints can have the same node id. Their values are added up, because a duplicate series would make Prometheus reject
-// the scrape.
+// endpoints can have the same node id. They are reported as one broker, because a duplicate series would make Prometheus
+// reject the scrape.
 func (ch scrape) collectBrokers(all []pool.BrokerStatus) {
 	type sum struct{ inUse, idle, reachable int }
 	slices.SortFunc(all, func(a, b pool.BrokerStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })
