@@ -55,7 +55,7 @@ var oddities = []oddity{
 }
 
 // listOddities holds the checks for likely mistakes in keys that were read one per line. Each key gets a warning only from
-// the first check that matches. A comment line may also contain commas or quotes, which other checks look for. That is why
+// the first check that matches. A comment line may also contain commas or tabs, which other checks look for. That is why
 // isComment comes first.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
