@@ -15,9 +15,9 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout limits how long callers wait while the pool checks which cluster or broker is behind each address.
+// checkTimeout limits how long callers wait for one round of requests that checks the brokers' addresses.
 // [Cluster.checkEachBroker] allows more time if the network is slow, or if an ACL forces the pool to use a slower way of
-// finding the brokers' node ids.
+// finding the brokers' node ids. [Cluster.CheckBrokerLists] has its own limit, compareTimeout.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -70,8 +70,9 @@ func (k *check) wait(ctx context.Context) {
 // CheckBootstrap checks whether the bootstrap addresses belong to different clusters. Read the result with
 // [Cluster.AddressProblems]. The call returns early if ctx ends, and immediately if there is only one address. It has two
 // steps:
-//   - Ask each address for its cluster id. After the first response, wait about half a second for the rest. The wait is
-//     longer on a slow link, or if [Cluster.IDsDenied] is true. Once this step is done, later calls normally skip it.
+//   - Ask each address for its cluster id, and wait about half a second for the responses. With discovery on, that time
+//     starts only after a first broker has responded. The wait is longer on a slow link, or if [Cluster.IDsDenied] is
+//     true. Once this step is done, later calls normally skip it.
 //   - Call [Cluster.CheckBrokerLists], which may take a few seconds.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()

@@ -19,8 +19,8 @@ import (
 // first hint is that two bootstrap addresses return broker lists with no address in common. But two listeners of one
 // cluster also return such lists, so the pool then compares broker configs and topics.
 //
-// The pool can mistake two clusters for one in two cases. The first is that their broker lists have an address in common.
-// The second is that one cluster is a clone of the other, with the same topics, and an ACL hides the broker configs.
+// The pool can still mistake two clusters for one, for example if their broker lists have an address in common. It can
+// also happen if one cluster is a clone of the other, with the same topics, and an ACL hides the broker configs.
 
 const (
 	// compareAgainAfter is how long the pool waits to repeat a [comparison] that failed, or that found several clusters. If

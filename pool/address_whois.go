@@ -23,7 +23,8 @@ import (
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
 // askAgainAfter is how long the pool waits before it repeats a check, in two cases:
-//   - An ACL has denied the request for a broker's id. Kafka logs each denial, so frequent retries would fill its log.
+//   - The request for a broker's id has failed with an error that is likely to last, usually an ACL denial. Kafka logs
+//     each denial, so frequent retries would fill its log.
 //   - All bootstrap addresses have turned out to lead to one cluster (see [comparison]).
 const askAgainAfter = 10 * time.Minute
 

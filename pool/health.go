@@ -7,8 +7,10 @@ import (
 )
 
 // This file decides how the pool treats a broker that has a problem. The pool has two measures. An "avoided" broker is
-// used only as a last resort. With "no dial", the pool opens no new connection to the broker, but keeps using the open
-// ones. The table shows what follows each problem, and for how long. An indented row is a special case of the row above.
+// used only as a last resort. With "no dial", the pool adds no new connection to the broker, but keeps using the open
+// ones. Checks such as [Cluster.CheckCertificates] may still dial. The table shows what follows each problem, and for how
+// long. An indented row is a special case of the row above.
+//
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -37,7 +39,8 @@ import (
 // little about the broker's health, so they don't count as failed lookups:
 //   - A failure on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
 //   - A hang-up that could come from a proxy that forbids the request's API (see mayBeBlocked).
-//   - A failure of a request that can be slow on a healthy broker (see kinds.go). A lost connection still counts.
+//   - A timeout or an invalid response, if the request can be slow on a healthy broker (see kinds.go).
+//
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
 // up to the last value, and has up to 20% jitter.

@@ -31,7 +31,8 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those addresses may lead to another cluster by now. So MaySwitch is true in two cases:
+// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those
+// addresses may lead to another cluster by now. So MaySwitch is true in two cases:
 //   - The pool has started over, and has not yet found a cluster.
 //   - The pool may start over soon: it knows its cluster's id, but has had no response for 7.5 seconds.
 func (c *Cluster) MaySwitch() bool {

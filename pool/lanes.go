@@ -79,6 +79,7 @@ type oneHandlerKey struct{}
 // retry could block a second thread. So the pool refuses ZooKeeper requests from this context until one of these happens:
 //   - A response to another caller shows that ZooKeeper works.
 //   - The broker with the blocked thread leaves the cluster.
+//   - The request was FindCoordinator, and is passed to [Cluster.ForgetLookup].
 //   - 30 seconds pass. This applies only if the request was not yet slow (see slowAfter) when its connection broke.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)

@@ -24,8 +24,8 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 
 // UnansweredLookup returns a FindCoordinator request that may be stuck in a broker, or nil. A broker can block on
 // ZooKeeper while it creates an internal topic for FindCoordinator (see [Lease.ExpectZooKeeper]). Meanwhile, the pool
-// holds back other requests that need ZooKeeper. A request is returned only after its caller has given up or its
-// connection has been lost.
+// holds back other requests that need ZooKeeper. The result is nil unless such a request has lost its connection, or its
+// caller has given up. After a lost connection, the result may be a newer request than the one that was lost.
 //
 // If the broker turns out not to be stuck, pass the returned request to [Cluster.ForgetLookup]. The pool then sends
 // ZooKeeper requests again. If several slow requests have lost their connections, each may still be blocking a broker

@@ -29,7 +29,7 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// needsOtherBroker reports whether w accepts only one broker, and node is a different one. NoNode stands for all
+// needsOtherBroker reports whether w asks for a broker by its id, and node is a different id. NoNode stands for all
 // brokers, so the result is then false.
 func (w *waiter) needsOtherBroker(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
