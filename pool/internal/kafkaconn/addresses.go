@@ -13,7 +13,8 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the head start that one address gets before the Dialer also tries the next.
+// nextAddressAfter is the head start that one address gets before the Dialer also tries the next. The head start is longer
+// on a slow link, and ends early if an attempt fails.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. If d.preferred
