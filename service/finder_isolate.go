@@ -23,9 +23,10 @@ const (
 	// splitFactor controls how fast the Finder narrows down a bad key. Suppose that a batch of 80 suspected keys gets no
 	// valid response. The Finder divides 80 by splitFactor, and retries the keys in batches of at most 10.
 	splitFactor = 8
-	// minSuspectTimeout and maxSuspectTimeout bound the timeout for a batch of suspected keys (see [suspicion]). Only one
-	// such batch runs at a time. While a bad key makes its batch hang, the other suspected keys must wait. So the timeout
-	// starts short. But the brokers may just be slow, so the timeout doubles when a batch times out without any response.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout for a batch of suspected keys (see
+	// [suspicion]). Only one such batch per key type runs at a time. While a bad key makes its batch hang, the
+	// other suspected keys must wait. So the timeout starts short. But the brokers may just be slow, so the
+	// timeout doubles when a batch times out without any response.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder starts to back off (see
 	// [isolation.pause]).

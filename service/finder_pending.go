@@ -77,9 +77,9 @@ func (p *pending) add(c *findCall) {
 	p.dispatch()
 }
 
-// joinable lets calls for the same key share one request. If a lookup for the key is waiting to be sent, joinable returns
-// it. Otherwise the first result is nil. The second result is the key's queue: p.suspects if the key may be causing
-// failures, and otherwise p.fresh.
+// joinable lets calls for the same key share one request. It returns the key's queued lookup, or the placeholder on which
+// [pending.isolate] holds calls back. If there is neither, the first result is nil. The second result is the key's queue:
+// p.suspects if that has an entry for the key, and otherwise p.fresh.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects

@@ -19,7 +19,7 @@ const (
 // (docs/adr/0001-no-cache.md).
 //
 // Each list is stored in a [listingSlot]. To save memory, callers can share a slot if they ask for the same key type,
-// brokers and partitions. When ListKeys reads a newer list from Kafka, all callers that share the slot continue with the
+// brokers and partitions. When ListKeys stores a newer list in a slot, all callers that share the slot continue with the
 // newer list (see [keptListings.keep]).
 //
 // A later page must never have older data than the caller's first page. So ListKeys reads each first page from Kafka, and
