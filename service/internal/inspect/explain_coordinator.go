@@ -30,9 +30,10 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators takes a second look at each key diagnosed as [PartitionsChanged]. A key's coordinator should be the
-// leader of the key's partition, but FindCoordinator has named another broker. The key may work anyway, so
-// askOtherCoordinators asks that broker. It stores the result in [Explanation.AtCoordinator].
+// askOtherCoordinators takes a second look at the keys diagnosed as [PartitionsChanged]. A key's coordinator
+// should be the leader of the key's partition. If FindCoordinator has named another broker, the key may work
+// anyway. So askOtherCoordinators asks that broker, and stores the result in [Explanation.AtCoordinator]. It
+// skips a key whose lookup failed.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {

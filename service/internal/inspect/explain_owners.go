@@ -98,8 +98,9 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 }
 
 // check is the [keyCheck] that confirms that a group's partitions stay unassigned. It sends DescribeGroups again, updates
-// each group's Description, and removes from w.unowned the partitions that now have an owner. It returns the groups that
-// still have a partition in w.unowned.
+// each group's Description, and removes from w.unowned the partitions that no longer lack an owner. It returns the groups
+// that still have a partition in w.unowned. But if the response has no valid description of a group, check drops that
+// group and sets its ReadingNotSeen.
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))

@@ -18,7 +18,8 @@ type Survey struct {
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
 	// Gaps has an entry for each internal topic whose coordinators can't be tested, for example because coordsvc lacks a
-	// permission. A test that was sent but timed out is recorded in the topic's Responses instead.
+	// permission. A test that was sent but timed out is recorded in the topic's Responses. It causes a gap only for a share
+	// coordinator, which may be silent even though it is healthy.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.

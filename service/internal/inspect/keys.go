@@ -33,8 +33,9 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether a failure, such as a timeout, kept the broker from returning its whole list. It is false if
-// coordsvc merely lacks an ACL, or got an empty list and can't tell whether the broker has finished starting.
+// isCutShort reports whether keys may be missing from the list, for example because a request timed out, or because the
+// broker is still loading or is too old to list them. It is false if coordsvc merely lacks an ACL, or got an empty list
+// and can't tell whether the broker has finished starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }

@@ -131,7 +131,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 }
 
 // Leaderless returns a [Gap] that tells the user which partitions have no leader, because Kafka can't list their keys. The
-// callback selects the partitions to check.
+// callback selects the partitions to check. The result is always nil for a key type that is not [Listable].
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -141,8 +141,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.partitionsWithResponse(node, partitions.Refuses)
-		// A broker loads its partitions one after another. Before Kafka 4.0, it reports "loading" only for the current
-		// partition, and refuses those that are still waiting. So if any partition is loading, mark the refused partitions as
+		// A broker loads its partitions one after another. Before Kafka 4.0, it may report "loading" only for the current
+		// partition, and refuse those that are still waiting. So if any partition is loading, mark the refused partitions as
 		// loading too.
 		if topic.partitionsWithResponse(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)

@@ -343,8 +343,8 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. It omits a
-// topic if Kafka has recently denied access to that topic's configs.
+// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. If the view
+// belongs to a [Watch], it omits a topic whose configs Kafka has recently denied or left out.
 func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {

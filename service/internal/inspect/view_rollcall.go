@@ -100,7 +100,7 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 }
 
 // askForLists requests the broker list from each of the given nodes, waits briefly, and records the replies in r. It skips
-// nodes that were already asked.
+// nodes that were already asked, that r.mayAsk rules out, or that are not in r.first.nodes.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -164,7 +164,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
 	// Right after startup, coordsvc must connect to most brokers before it can ask them. The call's first request and the
-	// last successful dial show how long that can take. So wait slowFactor times the longer of these two durations.
+	// last successful dial show how long that can take. So allow slowFactor times the longer of these two durations, and at
+	// least r.minWait. A near deadline shortens the wait.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
