@@ -69,8 +69,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that the operator should bring back. A node that the user named in --ignore-broker doesn't
-// count as down or as cut off from the controllers.
+// Outage returns the nodes that the operator should bring back. A node in "ignored" doesn't count as down or as cut off
+// from the controllers. Such nodes come from --ignore-broker.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
