@@ -64,9 +64,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold records that an API call is using the result of a shared read, so that the result stays in memory until the call
-// ends. The key says what was read. If c is nil or has ended, hold returns false, and the caller must release the result
-// with u.release.
+// hold records that an API call is using the result of a shared read. The key says what was read. The result stays in
+// memory until the call ends, or holds another result under the same key. If c is nil or has ended, hold returns false,
+// and the caller must release the result with u.release.
 func (c *callMemory) hold(key any, u resultRef) bool {
 	if c == nil {
 		return false
