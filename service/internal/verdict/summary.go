@@ -188,7 +188,7 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead picks the one problem that the summary names in its headline. If several problems are candidates (see
+// lead picks the problem that the summary normally names in its headline. If several problems are candidates (see
 // [Report.reasonsForMessage]), it picks the one that the operator must deal with first.
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.reasonsForMessage(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
