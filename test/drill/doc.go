@@ -54,10 +54,11 @@
 //
 //   - A coordinator must lead the key's partition, or the lookup must have a warning.
 //   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
-//   - After SAFE, the drill stops the broker. Writes must still work, and no record may be lost.
+//   - The drill stops one broker that got SAFE. Writes that worked before must still work, and no record may be lost.
 //   - If coordsvc says that commits or writes fail, now or after a stop, they must fail for the drill's own client.
 //   - If coordsvc calls a broker down, the broker's process must have exited. A hung broker also counts, once Kafka has
-//     dropped it. All commands must name the same down brokers.
+//     dropped it. So does a cut-off or starting broker, if coordsvc can't tell that it is running. All commands must name
+//     the same down brokers.
 //   - If coordsvc says that a broker is starting, the broker must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
