@@ -35,7 +35,7 @@ const chart = "../coordsvc"
 // helms maps the name of each Helm version to the path of its binary.
 var helms = map[string]string{"Helm 4": "../../../.tools/helm4", "Helm 3": "../../../.tools/helm3"}
 
-// kubeVersions are the Kubernetes versions for which most tests render the chart. The chart itself accepts 1.30 or later.
+// kubeVersions are the Kubernetes versions for which eachFile renders the chart. The chart itself accepts 1.30 or later.
 var kubeVersions = []string{"1.34.0", "1.37.0"}
 
 func TestMain(m *testing.M) {
