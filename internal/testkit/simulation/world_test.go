@@ -143,8 +143,9 @@ func (w *world) checkBounds() {
 		}
 	}
 	s := w.cluster.Stats()
-	// Two kinds of waiters may join the queue even when it is full. One is the single metadata refresh. The other is a
-	// caller that was given an unusable connection and must wait again. That can happen for each connection to each broker.
+	// Some waiters may join the queue even when it is full. This limit allows for two kinds. One is the single metadata
+	// refresh. The other is a caller that was given an unusable connection and must wait again. That can happen for each
+	// connection to each broker.
 	if most := w.plan.pool.MaxWaiters + 1 + limit*len(w.plan.brokers); s.Waiting > most || s.Waiting < 0 {
 		w.violate("%d wait for a connection; %d may", s.Waiting, most)
 	}
