@@ -26,9 +26,9 @@ const zooKeeperDown = "ZooKeeper is probably down"
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 
-	// Test a version before Kafka 2.8 too, because two things differ there. First, a lookup waits for ZooKeeper if its
-	// internal topic is missing. Second, coordsvc has to request the Metadata of all topics, and concurrent checks share
-	// that request.
+	// Test a version before Kafka 2.8 too, because two things differ there. First, every lookup waits for ZooKeeper if its
+	// internal topic is missing. In 2.8, only one such lookup per topic waits on each broker. Second, coordsvc has to
+	// request the Metadata of all topics, and concurrent checks share that request.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
