@@ -75,7 +75,8 @@ func (r *run) playTrouble() error {
 }
 
 // askInTrouble checks coordsvc's answers while its connections to Kafka are disturbed, or while topics keep changing. It
-// injects these faults itself, and removes them before it returns.
+// injects these faults itself, and ends them before it returns. Silently dropped connections stay dead, because coordsvc
+// must replace them by itself.
 func (r *run) askInTrouble(found survey) (err error) {
 	defer r.network.heal()
 	for _, f := range r.faults {
