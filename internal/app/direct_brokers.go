@@ -78,7 +78,8 @@ func (d *Direct) tryBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequ
 	}
 }
 
-// isStarting reports whether the pool is still making its first connections, or has not discovered the brokers yet.
+// isStarting reports whether the pool is still making its first connections, or has reached Kafka and is still discovering
+// the brokers.
 func isStarting(brokers []*coordsvcv1.Broker, discover bool) bool {
 	untried := slices.ContainsFunc(brokers, isUntried)
 	if !discover {

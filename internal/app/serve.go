@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Serve runs the service until ctx ends and the calls in flight have finished. It changes the garbage collector's
-// settings for the whole process.
+// Serve runs the service until ctx ends, and then shuts it down. Calls in flight get shutdown.drain-timeout to finish.
+// Serve changes the garbage collector's settings for the whole process.
 func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Network, logger *slog.Logger) error {
 	for _, cluster := range loaded.Clusters() {
 		attributes := []any{"version", build.Version, "brokers", cluster.Kafka.Brokers}
