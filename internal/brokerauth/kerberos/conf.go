@@ -69,9 +69,8 @@ func expand(path string) string {
 	return strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).Replace(path)
 }
 
-// defaultKeytab returns the path of the default keytab. Like Java, it allows several paths in default_keytab_name, and
-// tries the home directory and /etc if that setting is missing. It returns the first path that exists, or else the last
-// path.
+// defaultKeytab returns the path of the default keytab. Like Java, it allows several paths in default_keytab_name. If that
+// setting is missing, it tries the home directory and /etc. It returns the first path that exists, or else the last path.
 func (c *conf) defaultKeytab() string {
 	var paths []string
 	for name := range strings.FieldsSeq(withoutComment(c.first("libdefaults", "default_keytab_name"))) {

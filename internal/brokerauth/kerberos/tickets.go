@@ -19,7 +19,8 @@ type ticket struct {
 	server    string          // the server's principal without the realm; empty for a ticket from a ticket cache
 	encrypted messages.Ticket // only the server can decrypt it
 	key       types.EncryptionKey
-	// Both times are on our clock, not the KDC's. The first use after refreshAt starts the fetch of a new ticket.
+	// Both times are on our clock, not the KDC's. The first use after refreshAt starts the fetch of a new ticket. A ticket
+	// from kinit's ticket cache is different: it has no refreshAt, and expires is the KDC's time.
 	refreshAt, expires time.Time
 }
 
