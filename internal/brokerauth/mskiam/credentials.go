@@ -212,7 +212,7 @@ func isOutage(err error) bool {
 	}
 }
 
-// explainOutage returns an error that wraps ErrOutage, and names the AWS endpoint that has failed.
+// explainOutage returns an error that wraps ErrOutage. The error names the AWS endpoint in s.lastURL, if there is one.
 func (s *source) explainOutage(err error) error {
 	endpoint := "AWS"
 	if last := s.lastURL.Load(); last != nil {
