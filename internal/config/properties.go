@@ -16,7 +16,8 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that must not be mixed from different sources. For example, if a flag gives the
+// relatedSettings lists groups of settings that belong together. If a client file has the first setting of a group, and a
+// stronger source sets any of them, the file's values for the whole group are ignored. For example, if a flag gives the
 // user name, the password in the properties file may belong to someone else, and is ignored. See overriddenIn.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},

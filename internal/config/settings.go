@@ -97,7 +97,7 @@ type KafkaOAuth struct {
 	Extensions          []string // name=value
 }
 
-// KafkaAWS holds the settings of the AWS_MSK_IAM mechanism. Empty fields fall back to the AWS SDK's own configuration.
+// KafkaAWS holds the settings of the AWS_MSK_IAM mechanism. See table.go for what applies if a field is empty.
 type KafkaAWS struct {
 	Region          string
 	Profile         string
