@@ -47,8 +47,9 @@ func (f *File) Value(path string) string {
 	return ""
 }
 
-// Text returns a secret or PEM text that is written inline in the client file, or "" if there is none. For example,
-// Text("kafka.sasl.password-file") returns the SASL password.
+// Text returns the secret or PEM text that the client file gives for a setting, or "" if there is none. The text is
+// written inline, or comes from a placeholder or an environment variable. For example, Text("kafka.sasl.password-file")
+// returns the SASL password.
 func (f *File) Text(setting string) string { return f.texts[setting] }
 
 // Error is a mistake in the file. It never contains a secret.
