@@ -15,9 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". If there are several clusters, that parameter is
-// required, so that a link to broker 2 can't show broker 2 of the wrong cluster. Only a URL with no parameters at all
-// defaults to the first cluster.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". If there are several clusters and all have names, that
+// parameter is required, so that a link to broker 2 can't show broker 2 of the wrong cluster. But a URL with no parameters
+// at all defaults to the first cluster. A missing parameter also selects the cluster without a name, if there is one.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })

@@ -16,7 +16,8 @@ var errUnreachable = status.Error(codes.Unavailable, "no broker has responded re
 
 // isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. The
 // cluster's last error alone is no proof, because right after startup one address can fail while coordsvc is still
-// connecting to the others. So isUnreachable also checks each broker's state.
+// connecting to the others. So isUnreachable also checks each broker's state, if p.brokers is set. The start page doesn't
+// have that list yet.
 func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
