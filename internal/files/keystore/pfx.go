@@ -12,7 +12,7 @@ import (
 )
 
 // This file parses the outer structure of a PKCS #12 store (RFC 7292). It adds two things that package pkcs12 lacks: a
-// limit on the time spent hashing the password, and support for stores with several keys.
+// limit on the MAC's hash iterations (see checkRounds), and support for stores with several keys.
 
 type pfx struct {
 	Version  int
@@ -53,7 +53,8 @@ const (
 )
 
 // checkRounds returns an error if the MAC of a PKCS #12 store declares more than maxRounds hash iterations. Checking the
-// password of such a store could take minutes.
+// password of such a store could take minutes. It doesn't check the separate iteration counts for encryption and for a MAC
+// in the format of RFC 9579.
 func checkRounds(content []byte) error {
 	var store pfx
 	if _, err := asn1.Unmarshal(content, &store); err == nil && store.MAC.Rounds > maxRounds {
