@@ -1,8 +1,9 @@
 // Package reload keeps values that are made from files, such as a certificate with its key,
 // and replaces them when the files change.
 //
-// It polls the files every few seconds and compares their content. File system events are not enough: Kubernetes updates
-// a mounted Secret by replacing the ..data symlink, so a watch on the file itself sees only the first change.
+// It reads the files again and compares their content, either at intervals ([Watch]) or on demand ([Refresh]). File system
+// events are not enough: Kubernetes updates a mounted Secret by replacing the ..data symlink, so a watch on the file itself
+// sees only the first change.
 //
 // If the new files cannot be used, because one is missing, incomplete or wrong, the last good
 // value stays in use. The error is logged once, and Status returns it until it is fixed.

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Interval is how often the files are checked for changes. Checking more often would gain little, because Kubernetes takes
-// up to a minute to update a Secret in a Pod.
+// Interval is how often the server checks its TLS and auth files for changes. Checking more often would gain little,
+// because Kubernetes takes up to a minute to update a Secret in a Pod.
 const Interval = 10 * time.Second
 
 // Watched is a value that [Watch] can reload when the value's files change. *Value implements it.
