@@ -1,7 +1,8 @@
 // Package remote is the REST client with which the commands call a coordsvc service when --server is set.
 //
 // A Client offers the RPCs that the commands use, with the same signatures as the in-process service. Its errors are gRPC
-// statuses too. If the service can't be used, the error's message gives the cause in one sentence (failures.go).
+// statuses too, but a call whose context has ended returns the context's error. If the service can't be used, the error's
+// message gives the cause in one sentence (failures.go).
 package remote
 
 import (
