@@ -44,8 +44,9 @@ const (
 	maxOtherMessageBytes = 64 << 10
 	maxCheckBytes        = 4 << 10
 
-	// These are the HTTP/2 flow control windows: how many bytes a client may send before we read them, on one stream and
-	// on a whole connection. With a round-trip time of 10 ms, connWindow allows 400 MB/s.
+	// These are the HTTP/2 flow control windows. streamWindow is how many bytes a client may send on one stream before we
+	// read them. connWindow is how many bytes may be in transit on a whole connection, so it doesn't limit unread bytes.
+	// With a round-trip time of 10 ms, connWindow allows 400 MB/s.
 	streamWindow = 64 << 10
 	connWindow   = 4 << 20
 

@@ -79,7 +79,8 @@ func chooseMemory(processLimit, largestCall int64) int64 {
 // large call may use only three quarters of the limit (see smallCall).
 func minMemory(largestCall int64) int64 { return largestCall + largestCall/3 + 1 }
 
-// largestCall estimates the memory of the largest allowed call, which has MaxMessageBytes bytes and MaxKeys keys.
+// largestCall estimates the memory of the largest allowed lookup without explanations, which has MaxMessageBytes bytes and
+// MaxKeys keys.
 func (c Config) largestCall() int64 {
 	return memoryPerByte*int64(c.MaxMessageBytes) + memoryPerKey*int64(c.MaxKeys)
 }

@@ -288,8 +288,8 @@ func (h *restHandler) notFound(u *url.URL) error {
 }
 
 // incomingHeader selects the HTTP headers that become gRPC metadata. It accepts only the tracing headers, so that a REST
-// client can't set other metadata that the service might trust. The gateway itself adds authorization and
-// x-forwarded-for.
+// client can't set other metadata that the service might trust. The gateway itself adds authorization, x-forwarded-for and
+// x-forwarded-host.
 func incomingHeader(name string) (string, bool) {
 	for _, header := range telemetry.TraceHeaders() {
 		if strings.EqualFold(name, header) {

@@ -30,8 +30,8 @@ type Config struct {
 	// Listen is the function that opens the gRPC, REST and admin ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
-	// MaxTimeout is the longest time that a unary call may take. The server shortens a deadline that is further away. If the
-	// client sets no deadline and the request has no timeout, the service's default timeout applies.
+	// MaxTimeout limits the deadline of a unary call. The server shortens a deadline that is further away. If the client
+	// sets no deadline and the request has no timeout, the service's default timeout applies.
 	MaxTimeout time.Duration
 
 	// MaxMessageBytes limits a request on both ports: a gRPC message or a REST body. The
@@ -43,8 +43,8 @@ type Config struct {
 	MaxKeys int
 
 	// MaxMemory limits the estimated memory of all calls in flight, in bytes (see memory.go). 0 means half of the Go
-	// runtime's memory limit, or 1 GiB if the runtime has no limit. That default is raised if the largest allowed call
-	// needs more.
+	// runtime's memory limit, or 1 GiB if the runtime has no limit. That default is raised if the largest allowed lookup
+	// without explanations needs more.
 	MaxMemory int64
 
 	// MaxCallsInFlight limits the number of concurrent calls, gRPC and REST together. Further calls
@@ -239,9 +239,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		Handler:           rest,
 		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
-		// Both ReadTimeout and WriteTimeout start when the request arrives, so they must leave time for the handler to run.
-		// ReadTimeout matters even after the body has been read, because net/http cancels the request's context when that
-		// timeout expires.
+		// Both ReadTimeout and WriteTimeout start when the request arrives, so WriteTimeout must leave time for
+		// the handler to run.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,
