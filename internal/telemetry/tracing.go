@@ -29,7 +29,7 @@ import (
 // TracingConfig configures the export of spans.
 type TracingConfig struct {
 	// Endpoint is the collector's base URL, such as http://host:4318. Use https:// for TLS. Spans are posted as OTLP over
-	// HTTP with protobuf. The path /v1/traces is appended to the URL, unless the URL already ends with it.
+	// HTTP. The path /v1/traces is appended to the URL, unless the URL already ends with it.
 	Endpoint string
 	// SampleRatio is the fraction of calls to trace, from 0 to 1. If a call has a W3C traceparent header, that header
 	// decides instead.
