@@ -108,12 +108,12 @@ func isRow(key string) bool {
 	return strings.ContainsAny(key, "\t,;|") && strings.TrimSpace(key) != "" || strings.Contains(strings.TrimSpace(key), "  ")
 }
 
-// headers lists common titles for a column of keys. One spelling of each is enough, because isHeader ignores letter case
-// and separators.
+// headers lists common titles for a column of keys. One spelling of each is enough, because isHeader ignores letter case,
+// dashes and underscores.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
 // isHeader reports whether a line is one of the column titles in headers. In an upper-case line such as "GROUP TOPIC
-// PARTITION", only the first word has to match.
+// PARTITION", only the first word is compared.
 func isHeader(key string) bool {
 	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
 		key = first
