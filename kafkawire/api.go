@@ -68,8 +68,8 @@ type api struct {
 // SaslHandshake stops at v1, because Kafka will never add a later version (KAFKA-9577).
 //
 // OffsetFetch starts at v2, which added an error code for the whole group. With that error code, even a request without
-// topics shows whether the broker coordinates the group. Kafka has later versions of OffsetFetch, ListTransactions and
-// DescribeConfigs, but they add nothing that we need, and current brokers still accept ours.
+// topics shows whether the broker coordinates the group. Kafka has later versions of OffsetFetch and ListTransactions, but
+// they add nothing that we need, and current brokers still accept ours.
 //
 // ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We avoid v0, because it can make a Kafka 4.1 broker
 // log errors, up to one per partition.
