@@ -230,8 +230,9 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 // with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
-// advertisedUnreachable looks for brokers whose advertised address coordsvc has never reached. It returns one problem for
-// all such brokers, or nil if there are none. The caller holds c.mu.
+// advertisedUnreachable looks for brokers whose advertised address coordsvc has never reached. It skips those that may
+// simply be down, or that fail for another known reason, such as a DNS error. It returns one problem for all the others,
+// or nil if there are none. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // at least one broker is reachable through the address map

@@ -53,7 +53,7 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 }
 
 // askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about made-up group names (see
-// madeUpGroups), and returns NoNode if the result is inconclusive. It needs the DESCRIBE permission on all groups, and
+// madeUpGroups), and returns NoNode if the result is inconclusive. It needs the DESCRIBE permission on those groups, and
 // works only if the broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {

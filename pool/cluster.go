@@ -66,13 +66,13 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //
 // If the [Want] names one broker, the caller can distinguish three errors:
 //
-//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker, or discovery is off and the broker
-//     has no bootstrap address. AcquireFor fetches Metadata before it gives up on a node id, so it works before Start,
-//     and for a broker that has just joined.
+//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker, or no longer lists [Want.Addr],
+//     or discovery is off and the broker has no bootstrap address. AcquireFor fetches Metadata before it gives up on
+//     a node id, so it works before Start, and for a broker that has just joined.
 //   - errors.As finds a *[AddressProblem]: the broker may be running, but its address does not lead to it.
-//   - Any other error of kind [Unreachable], or of a more specific kind such as [TLSFailed]: the pool knows the broker,
-//     but has no connection to it. The broker may be down, or no longer listed in Metadata. The cause may also be on
-//     our side, such as a DNS failure.
+//   - Any other error of kind [Unreachable], or of a more specific kind such as [TLSFailed]: the pool knows the
+//     broker, but has no connection to it. The broker may be down, or Metadata may no longer list its node id. The
+//     cause may also be on our side, such as a DNS failure.
 //
 // A broker's address can lead to a different broker. So if the [Want] has a node id, AcquireFor verifies that id once per
 // connection, and fails on a mismatch. If the id can't be determined (see [Cluster.Identified]), AcquireFor assumes that

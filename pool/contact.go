@@ -25,7 +25,7 @@ type Contact struct {
 	// Stalled is how long the broker has been accepting new connections without answering requests on them, or 0. If the
 	// whole cluster is silent (see [Cluster.Ready]), the pool doesn't blame this broker, and counts no stall.
 	Stalled time.Duration
-	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
+	// LastServed is when the broker last answered a request on a ready connection. It is zero if it never has.
 	LastServed time.Time
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].

@@ -73,8 +73,9 @@ package pool
 //	address_*.go    check whether each address leads to the right broker and cluster
 //
 // state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package
-// internal/kafkaconn implements a single connection. It doesn't import this package, so a connection cannot touch the
-// pool's lock.
+// internal/kafkaconn implements a single connection. It doesn't import this package, but a dial can take the pool's
+// lock through the callback [kafkaconn.Config.Check].
+//
 //
 // Dials belong to the pool, and not to the callers that wait for them. If a caller is canceled, the dial that it caused
 // continues. A free connection goes to the first waiting caller that can use it, no matter who caused the dial.

@@ -46,7 +46,7 @@ const (
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
 	// InvalidAnswer means that a response is unusable, although the server is known to speak Kafka's protocol. For example,
-	// the response does not match its request, cannot be decoded, or is too large (see [ErrListTooLarge]).
+	// the response does not match its request, cannot be decoded, or is a list that is too large (see [ErrListTooLarge]).
 	InvalidAnswer = kafkaconn.InvalidAnswer
 )
 
@@ -63,8 +63,8 @@ var ErrStillConnecting = errors.New("still connecting")
 // in [Config.AddressMap], gives a different error.
 var ErrNotListening = kafkaconn.ErrNotListening
 
-// ErrDropped means that the pool did not try to reach a broker, because Metadata had stopped listing that broker. The
-// [Error] that wraps it has the kind [Unreachable].
+// ErrDropped means that the pool did not try to reach a broker, because it had stopped using that broker (see
+// [Contact.Dropped]). The [Error] that wraps it has the kind [Unreachable].
 var ErrDropped = errors.New("the cluster has not listed it")
 
 // IsOutOfFiles reports whether a dial failed because this process or its machine has too many open files. The kind of such

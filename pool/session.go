@@ -18,7 +18,8 @@ type session struct {
 
 const (
 	// minSession is the shortest SASL session that can be renewed in time, because a broker allows only one authentication
-	// per second on a connection. If a misconfigured broker announces a shorter lifetime, the pool ignores that lifetime.
+	// per second on a connection. If a misconfigured broker announces a shorter lifetime, the pool uses renewalPause
+	// instead.
 	minSession = time.Second
 	// renewalPause is how long the pool waits before it renews a SASL session whose lifetime, as announced by the broker, is
 	// below minSession.

@@ -289,7 +289,7 @@ type Stats struct {
 	// Requests counts the requests sent, with a row for every API version that kafkawire supports.
 	Requests []RequestCount
 
-	// Throttles counts how often a broker has throttled a connection because of a client quota (KIP-219).
+	// Throttles counts how often the pool has held a connection back because a client quota was throttling it (KIP-219).
 	Throttles int64
 
 	// Idle, InUse, Throttled and Dialing are the current numbers of connections in each state, and Waiting is the number of

@@ -18,7 +18,8 @@ import (
 // The pauses are chosen for a typical lockout policy. Such a policy locks an account after five failed logins, and resets
 // the count after 30 minutes without a failure.
 const (
-	// firstLoginPause follows the first refusal. It is short, because Kafka may simply not have received a new password yet.
+	// firstLoginPause follows the broker's first refusal after a successful login. It is short, because Kafka may simply not
+	// have received a new password yet.
 	firstLoginPause = 2 * time.Minute
 	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing
 	// with the same account, and together they could reach five failures. So this wait exceeds the 30 minutes
