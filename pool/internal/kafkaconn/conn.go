@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Conn is one connection to a broker. Only one goroutine at a time may use it, but any goroutine may call Close and
-// Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
-// may still hold a response that nobody is waiting for.
+// Conn is one connection to a broker. Only one goroutine at a time may use it, but any goroutine may call Close and Abort.
+// After an I/O or protocol error, Broken reports true and no more requests can be sent, because the stream may still hold
+// a response to an earlier request.
 type Conn struct {
 	// Slow marks the next exchanges as ones that may take long even on a healthy broker, such as Metadata for
 	// all topics. Their duration says nothing about the broker's health, so the Observer's methods Begin, End

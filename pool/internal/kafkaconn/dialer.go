@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Config says how connections are made and used. All Dialers of a cluster share one Config. Most fields are described
-// in pool.Config. TLS, SASL, Protocol, LookupHost, Proxied, DialAddr, SettingNames and Check are optional, and the
-// other fields must be set.
+// Config says how connections are made and used. Several Dialers can share one Config. Most fields are described in
+// pool.Config. TLS, SASL, Protocol, LookupHost, Proxied, DialAddr, SettingNames and Check are optional, and the other
+// fields must be set.
 type Config struct {
 	ClientID        string
 	SoftwareName    string
@@ -94,7 +94,7 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 }
 
 // Connect returns a new, ready connection. DialTimeout applies separately to the dial, the TLS handshake and each
-// response, and doesn't count the wait for DNS. The steps are:
+// response, and doesn't count the wait for LookupHost. The steps are:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
 //  2. negotiate:    ApiVersions; if the broker doesn't respond, reconnect and try an older request

@@ -68,8 +68,8 @@ const (
 	maxToken = 512 << 10
 )
 
-// Authenticate logs in with the configured SASL mechanism, either for the first time or to renew the session (KIP-368).
-// No request may be in flight. After an error the connection is broken.
+// Authenticate logs in with the configured SASL mechanism, either for the first time or to renew the session (KIP-368). No
+// request may be in flight. After an error, the caller must close the connection.
 func (c *Conn) Authenticate(ctx context.Context) error {
 	sasl := c.cfg.SASL
 	m := mechanismOf(sasl.Mechanism)
