@@ -31,7 +31,7 @@ type pending struct {
 }
 
 const (
-	// linger is how long a batch waits for more keys if the Finder is busy. See shouldLinger.
+	// linger is the longest that a batch waits for more keys if the Finder is busy. See shouldLinger.
 	linger      = 500 * time.Microsecond
 	lingerAbove = 16  // the Finder is busy only if calls are waiting for more keys than this
 	lingerBelow = 100 // once this many keys are queued, a batch doesn't wait for more
