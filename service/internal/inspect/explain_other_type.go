@@ -12,7 +12,8 @@ import (
 // otherTypeTimeout limits how long checkOtherType may take, so that a hung broker doesn't hold up the whole call.
 const otherTypeTimeout = time.Second
 
-// OtherType returns the key type that a user may have meant instead: transaction for group, and group otherwise.
+// OtherType returns the key type that a user may have meant instead of t. It returns KeyTypeTransaction for KeyTypeGroup,
+// and KeyTypeGroup for any other type.
 func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	if t == kafkawire.KeyTypeGroup {
 		return kafkawire.KeyTypeTransaction

@@ -104,7 +104,7 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 	}
 }
 
-// refusalTimeout is how long coordsvc keeps retrying when a partition's leader rejects requests for that
+// refusalTimeout limits how long coordsvc keeps retrying when a partition's leader rejects requests for that
 // partition. Rejections are normal for a short time, because Metadata can name a new leader just before the
 // broker learns that it is the leader.
 const refusalTimeout = 2 * time.Second
@@ -395,7 +395,7 @@ func (t *Topic) servingGap(why Cause) Gap {
 	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: why, Topic: t}
 }
 
-// FailedDisks returns the sorted ids of the running brokers that have an offline replica of the topic.
+// FailedDisks returns the sorted ids of the running brokers that seem to have a replica of the topic on a failed disk.
 func (t *Topic) FailedDisks() (nodes []int32) {
 	for n := range t.Partitions {
 		nodes = append(nodes, t.Partitions[n].OnFailedDisk...)

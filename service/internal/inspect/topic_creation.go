@@ -84,9 +84,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // broker waits for ZooKeeper to create the internal topic. No trial is sent if a lookup can't cause that wait (see
 // [Inspector.MayCreateTopic]).
 //
-// A true result means that the caller can look up all its keys without the risk of blocking a broker thread.
-// The error matters only with a false result, and gives the reason. lookUpTrialKey uses at most half of the
-// time that is left in ctx.
+// A true result means that there is no sign that lookups hang, so the caller may look up all its keys. The error matters
+// only with a false result, and gives the reason. lookUpTrialKey uses at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -16,8 +16,8 @@ import (
 // An AddressProblem describes an address that does not lead to the expected broker or cluster.
 type AddressProblem = pool.AddressProblem //nolint:errname // callers get it as data
 
-// Mixed returns an AddressProblem if the pool has found that the bootstrap addresses lead to different clusters, and nil
-// otherwise. It sends no request.
+// Mixed returns an AddressProblem if the pool has found that the bootstrap addresses lead to different clusters, or have
+// moved to another cluster. Otherwise it returns nil. It sends no request.
 func (i *Inspector) Mixed() *AddressProblem {
 	all := i.cluster.AddressProblems()
 	if n := slices.IndexFunc(all, func(p AddressProblem) bool { return p.Kind == pool.MixedClusters }); n >= 0 {
