@@ -67,7 +67,7 @@ func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partit
 }
 
 // A Reader converts each partition of one Metadata response into a [Partition]. Its field Running holds the ids of the
-// brokers that the response lists.
+// brokers to treat as running, such as those that the response lists.
 type Reader struct {
 	Release
 
@@ -124,8 +124,8 @@ const (
 	Stays Fate = iota + 1
 	// Moves means that another broker becomes the leader, and has enough in-sync replicas to accept writes.
 	Moves
-	// CommitsFail means that the partition would have a leader, but too few in-sync replicas to accept writes. The
-	// coordinator then returns errors for offset commits.
+	// CommitsFail means that the partition would have a leader, but could not accept writes such as offset commits. Either
+	// too few replicas would be in sync, or Kafka could not remove a stopped follower from the ISR (see [Evidence.Frozen]).
 	CommitsFail
 	// NoCoordinator means that the partition would have no usable leader after the stop. Either no broker can lead it, or
 	// the broker that leads it lacks the listener that coordsvc uses.
