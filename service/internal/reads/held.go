@@ -100,7 +100,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 }
 
 // refuse fails the whole API call after one of its requests for memory was denied. It cancels the call's context, and
-// records a MemoryError for the call to report.
+// records a MemoryError for the call to report. It does nothing if ctx comes from [Optional], or has been canceled.
 func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
