@@ -49,8 +49,8 @@ func (d *damage) fails() bool {
 	return d.hasLeaderless() || slices.ContainsFunc(failing, func(t tally) bool { return t.partitions > 0 })
 }
 
-// IsOutage reports whether coordsvc knows of a current failure: a partition that doesn't work, or a controller quorum or
-// ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
+// IsOutage reports whether coordsvc knows of a current failure that matters to this check: a partition that doesn't work,
+// or a controller quorum or ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
 	// In two cases, a failure doesn't count as an outage. If the verdict is Safe, the failure is irrelevant to this check,
 	// or the operator chose to ignore it. If Mixed is set, the bootstrap addresses lead to different clusters. The failure
