@@ -6,9 +6,9 @@
 //
 // To build for only some platforms, name those platforms after "image" or "all", as in "all linux/amd64".
 //
-// Releases are reproducible: the same commit and Go version create the same bytes on every machine. That is why the
-// files contain no time other than the commit time, and no name of a user, a host or a directory. The command needs no
-// container engine.
+// Releases are reproducible: the same commit, Go version and MAINTAINER variable create the same bytes on every machine.
+// That is why the files contain no time other than the commit time, and no name of a user, a host or a directory. The
+// command needs no container engine.
 //
 // The command has its own Go module, so that its dependencies are not needed to build coordsvc.
 package main
