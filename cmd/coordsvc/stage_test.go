@@ -54,7 +54,7 @@ func (s *stage) serve(t *testing.T, flags ...string) {
 	s.admin = "http://" + b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 }
 
-// splitArgs splits a command line at spaces. A pair of double quotes becomes an empty argument.
+// splitArgs splits a command line at spaces. It doesn't support quoting, except that "" stands for an empty argument.
 func splitArgs(command string) []string {
 	return strings.Split(strings.ReplaceAll(command, `""`, ""), " ")
 }

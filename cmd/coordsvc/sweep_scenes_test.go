@@ -153,7 +153,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopRefusesInScenesWithOneFaultyBroker(t *testing.T) {
+func TestOkToStopNoticesHardToSpotProblemsInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

@@ -71,8 +71,8 @@ func writeStatus(_ context.Context, _ *runtime.ServeMux, m runtime.Marshaler, w 
 	_ = m.NewEncoder(w).Encode(status.Convert(err).Proto())
 }
 
-// allClientCommands returns command lines for all commands that can call a coordsvc server. Each command appears once per
-// output format, and once more with --wait if it has that flag.
+// allClientCommands returns command lines for all commands that can query a coordsvc server with --server. Each command
+// appears once per output format, and once more with --wait if it has that flag.
 func allClientCommands(t *testing.T) (questions [][]string) {
 	arguments := map[string][]string{"key": {"orders", "payments"}, "broker": {"1"}}
 	for _, command := range kong.Must(newCLI()).Model.Children {
