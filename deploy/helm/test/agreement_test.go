@@ -199,8 +199,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must accept the configs that coordsvc accepts, except those that contain inline secrets. The test tries
-// handwritten configs with unusual values, and generated configs with many settings.
+// The chart must accept valid configs that suit a Pod and have no inline secrets. The test tries handwritten configs with
+// unusual values, and generated configs with many settings.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{

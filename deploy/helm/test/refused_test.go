@@ -134,7 +134,7 @@ var invalidValues = []struct {
 	{name: "empty extra object", values: `extraObjects: [{}]`,
 		key: "/extraObjects/0", reason: "want 1"},
 
-	// The templates reject the following values. Most are settings that conflict with each other, or mistakes that the
+	// The following cases focus on what the templates check: settings that conflict with each other, and mistakes that the
 	// schema can't detect.
 	{name: "no brokers", values: `config: {kafka: {brokers: []}}`,
 		key: "config.kafka.brokers", reason: "is empty"},

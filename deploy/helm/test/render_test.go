@@ -2,7 +2,7 @@
 // types of the Kubernetes API.
 //
 // By default it uses the types of the newest Kubernetes version. With -modfile=oldest.mod, it uses the types of the oldest
-// supported version. "make chart-test-offline" runs all tests with the newest types, and then repeats TestObjects,
+// tested version. "make chart-test-offline" runs all tests with the newest types, and then repeats TestObjects,
 // TestPodSecuritySeesFaults and TestDecodingIsStrict with the oldest.
 package test
 
