@@ -163,7 +163,7 @@ func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "without a policy, everything is allowed")
 }
 
-// FuzzPolicy parses arbitrary policy files. In a file that parses, every rule must have callers and key prefixes. A caller
+// FuzzPolicy parses arbitrary policy files. In a file that parses, every rule must have callers and prefixes. A caller
 // without a name must be denied, and so must a caller to whom no rule applies.
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
