@@ -54,7 +54,7 @@ func TestPreauthenticationPrefersThePrimaryKDCToAReplica(t *testing.T) {
 	}
 }
 
-func TestLoginFallsBackToAReplicaIfThePrimaryKDCFails(t *testing.T) {
+func TestLoginAsksAReplicaIfThePrimaryKDCFails(t *testing.T) {
 	for name, primary := range map[string]string{
 		"down":        kafkatest.ReserveAddr(t),
 		"silent":      refusingKDC(t, 0),
