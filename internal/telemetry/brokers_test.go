@@ -92,8 +92,7 @@ func TestCertificateExpiryIsExportedOnlyIfThereIsACertificate(t *testing.T) {
 	require.Contains(t, got, `coordsvc_certificate_not_after_seconds{certificate="server"} 1.893553445e+09`)
 }
 
-// All series of a metric must have the same label names, or the scrape fails. That is why the series for the server's
-// certificate, which belongs to no cluster, has an empty cluster label.
+// All certificate series have a cluster label. It is empty for the server's certificate, which belongs to no cluster.
 func TestMetricsAreLabeledWithTheClusterName(t *testing.T) {
 	m := telemetry.NewMetrics(telemetry.Build{}, true)
 	for _, name := range []string{"", "prod-eu", "staging"} {
