@@ -801,8 +801,8 @@ func fuzzAgainstKmsg(f *testing.F, request, response message) {
 }
 
 // stricterErrors are the errors that kafkawire may return for input that kmsg accepts. kmsg ignores trailing bytes, reads
-// null as "", and has no limit on the length of strings. It also treats a count over 2,147,483,647 as negative, which
-// means null.
+// a null array as empty, and has no limit on the length of strings. It also treats a count over 2,147,483,647 as negative,
+// which means null.
 var stricterErrors = []error{ErrTrailingBytes, ErrNull, ErrInvalidLength, ErrInvalidVarint}
 
 // isCountOverflow reports whether err rejects an array because its element count doesn't fit into an int32.
