@@ -35,7 +35,7 @@ func TestBrokerStatusReportsWhenTheStateLastChanged(t *testing.T) {
 	})
 }
 
-// Programs compare BrokerStatus values with == to detect changes. This test stops compiling if a new field prevents that.
+// Programs may compare BrokerStatus values with ==. This test stops compiling if a new field prevents that.
 func TestBrokerStatusIsAComparableType(t *testing.T) {
 	status := BrokerStatus{NodeID: 1}
 	require.True(t, status == BrokerStatus{NodeID: 1})
