@@ -125,8 +125,8 @@ func TestOneUnresponsiveBrokerOfThreeDelaysALookupByAboutASecondAtMost(t *testin
 	}
 }
 
-// The paused broker doesn't read, so the large request fills the socket buffer. The Finder must abandon the partly written
-// request early enough to try the other broker.
+// The paused broker doesn't read, so the large request fills the socket buffer. While that write is blocked, the Finder
+// must send the keys to the other broker too.
 func TestLookupTriesAnotherBrokerIfSendingTheRequestBlocks(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		keys := keysOf(300, strings.Repeat("k", 3_000))
