@@ -120,7 +120,7 @@ func TestLargeListCallsDoNotBlockOtherCalls(t *testing.T) {
 
 // Each of three overlapping calls to Get needs a new result, and must get it from the fetch function that it passed in. An
 // earlier caller's function could hold stale information, such as an old list of brokers.
-func TestOverlappingCacheRefreshesEachGetAFreshResult(t *testing.T) {
+func TestOverlappingCallsEachGetAFreshResultFromTheCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup
