@@ -74,7 +74,8 @@ func ignoreAbsentBrokers(c *cluster) {
 	}
 }
 
-// This benchmark computes an ok-to-stop verdict for every broker of a large cluster, as ListPartitions does.
+// This benchmark computes an ok-to-stop verdict for every broker of a large cluster. Unlike ListPartitions, it doesn't
+// call IndexByBroker first.
 func BenchmarkVerdictForEveryBroker(b *testing.B) {
 	for name, changes := range map[string][]change{
 		"no exceptions":   {largeCluster},
