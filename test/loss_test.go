@@ -291,7 +291,7 @@ func (l *lossTest) ask(ctx context.Context, caller int) {
 
 // lose takes a broker down with the function "away", and waits until its keys have moved to other brokers. It then
 // verifies the effect on the callers with "check", and restores the broker with "back". Finally, it waits until coordsvc
-// uses the broker again. If "away" already restarts the broker, "back" may be nil.
+// uses the broker again, and the broker is back in sync. If "away" already restarts the broker, "back" may be nil.
 func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)

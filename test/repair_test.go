@@ -71,8 +71,8 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
-// replaceBroker follows the documented repair for a permanently lost broker, with one deliberate mistake: it doesn't stop
-// any producers. replaceDisk and retireBroker cover the case in which producers are stopped as the manual says.
+// replaceBroker follows the documented repair for a permanently lost broker, but deliberately doesn't stop any producers.
+// replaceDisk and retireBroker cover the case in which producers are stopped as the manual says.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
@@ -154,7 +154,8 @@ type incident struct {
 	// doesn't support streams groups.
 	stopped *stoppedGroups
 	// forgetsProducers makes the test leave the producers of the offline topics running, although docs/repairs.md says to
-	// stop them. The repair must work even if an operator makes this mistake.
+	// stop them. The repair must work even if an operator makes this mistake. The field also turns on an extra leader
+	// election (see [incident.changeLeaderAgain]).
 	forgetsProducers bool
 
 	// saveStep and findStep are steps of docs/repairs.md that the test runs again later. saveStep saves the leader epochs,

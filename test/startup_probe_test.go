@@ -55,8 +55,8 @@ func openPort(t *testing.T, addr string) string {
 	return listener.Addr().String()
 }
 
-// The startup probe waits for two things: coordsvc must report a healthy cluster, and the broker's port must be open. Here
-// the port is open all the time, so only coordsvc can make the probe wait.
+// The startup probe waits up to ten minutes for coordsvc to report a healthy cluster, and then waits for the broker's port
+// to open. Here the port is open all the time, so only coordsvc can make the probe wait.
 func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
