@@ -20,9 +20,9 @@ func (r *run) canFollow(advisedStep step) bool {
 	return changesCluster && !hasOtherFault
 }
 
-// follow carries out the first step that the is-whole command has advised. If the step fails or does harm, follow records
-// the advice as wrong. It skips a step that the drill can't carry out. It also skips the step if coordsvc has already
-// given a wrong answer, because the advice may then be wrong too.
+// follow carries out the first step that the service has advised in its answer to is-whole. If the step fails or does
+// harm, follow records the advice as wrong. It skips a step that the drill can't carry out. It also skips the step if
+// coordsvc has already given a wrong answer, because the advice may then be wrong too.
 func (r *run) follow(s step) error {
 	if len(r.wrong) > 0 || !r.canFollow(s) {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// responseDelay is how long the proxy delays a response. It is longer than the default timeout of a call.
+	// responseDelay is how long [proxy.disrupt] delays a response. It is longer than the default timeout of a call.
 	responseDelay = 6 * time.Second
 	// cutAfter is how long a request waits before the proxy cuts its connection, as a load balancer with a timeout does.
 	cutAfter = 500 * time.Millisecond
@@ -24,7 +24,7 @@ const (
 type proxy struct {
 	tls *tls.Config // nil for plaintext
 	// waitsForBroker makes the proxy hide that a broker is down. Instead of closing a new connection from coordsvc, the
-	// proxy keeps dialing the broker until the broker is back.
+	// proxy keeps dialing the broker until the broker is back, or changeTimeout has passed.
 	waitsForBroker bool
 	hold           hold
 
