@@ -410,7 +410,8 @@ func requireUnit(t *testing.T, root string) {
 	})
 }
 
-// directive returns the value of a directive that occurs once in the unit.
+// directive returns the value of the line "name=..." in a systemd unit file. The test fails unless there is exactly one
+// such line.
 func directive(t *testing.T, unit, name string) string {
 	t.Helper()
 	found := regexp.MustCompile(`(?m)^`+name+`=(.*)$`).FindAllStringSubmatch(unit, -1)
