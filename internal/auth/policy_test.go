@@ -7,6 +7,7 @@ import (
 	"crypto/x509/pkix"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -168,6 +169,7 @@ func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
 	f.Add("rules: [{callers: ['*'], prefixes: ['']}]", "jwt:x", "")
+	f.Add("rules: [{callers: ['*'], topic-prefixes: [orders]}]", "jwt:x", "orders")
 	f.Add("rules:\n- callers: [&a '*', *a]\n  prefixes: !!str [x]", "cert:x", "x")
 	f.Fuzz(func(t *testing.T, content, name, key string) {
 		p, err := parsePolicy([]byte(content), nil)
@@ -179,7 +181,7 @@ func FuzzPolicy(f *testing.F) {
 		require.NotEmpty(t, p.rules)
 		for _, r := range p.rules {
 			require.NotEmpty(t, r.callers)
-			require.NotEmpty(t, r.prefixes)
+			require.NotEmpty(t, slices.Concat(r.prefixes, r.topics))
 		}
 		require.Equal(t, []int{0}, p.authorize(Caller{}, "", group, []string{key}), "no rule may match a caller without a name")
 		if len(p.authorize(Caller{[]string{name}}, "", group, []string{key})) == 0 {
