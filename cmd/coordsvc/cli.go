@@ -170,7 +170,7 @@ func newCLI(words ...string) *cli {
 		return c
 	}
 
-	// The command line doesn't begin with one of the commands above, so add the settings flags to all of them.
+	// We don't know yet which command will run. So every command in addSettings needs its settings flags.
 	for _, add := range addSettings {
 		add()
 	}

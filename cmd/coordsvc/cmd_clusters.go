@@ -107,9 +107,9 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters in the local settings. The flag --cluster can narrow the list to one cluster. With
-// -o name, it doesn't check or query the clusters. Otherwise, if a cluster's settings are wrong, or querying it returns an
-// error, the list leaves that cluster out, but chosenCount includes it.
+// listFromSettings lists the clusters in the local settings. --cluster can narrow the list to one. chosenCount is the
+// number of clusters that the list should have. The list is shorter if [clustersCmd.askAll] leaves a cluster out because
+// of an error.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, chosenCount int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err
@@ -121,6 +121,7 @@ func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsv
 		}
 		chosen = []*config.Loaded{t.Loaded}
 	}
+	// With -o name, the clusters are not queried.
 	if c.Output != "name" {
 		list, err = c.askAll(inv, chosen, t.terminal)
 		return list, len(chosen), err

@@ -51,9 +51,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the command could be talking to the demo by accident. A user may set an address to try
-// "coordsvc demo", and then forget about it. The demo tells users to set a service URL, so any service URL is suspect.
-// Broker addresses are suspect only if they come from an environment variable.
+// mayBeLeftOver reports whether the command could be using the demo's address by accident. Suppose that a user exports
+// COORDSVC_SERVER, as the demo suggests, and forgets to unset it. Later commands then still go to the demo. The check
+// covers every service URL, and broker addresses from an environment variable.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

@@ -113,10 +113,9 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the gap suggests a command that adds an ACL for the resource "*". With
-// allow.everyone.if.no.acl.found=true, Kafka lets every client use a resource that has no ACL. An ACL for "*" matches all
-// resources of its type, so other clients can lose access. Callers must print the command with a warning, such as the one
-// in the gap's Cause.
+// mayLockOut reports whether the command for fixing this gap adds an ACL for "*". Suppose that clients can use a topic
+// only because it has no ACL (allow.everyone.if.no.acl.found=true). An ACL for the topic "*" gives every topic an ACL, so
+// those clients lose access. Code that prints the command must therefore add a warning, such as the gap's Cause.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
