@@ -120,9 +120,9 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// awaitReadyAtMost lets the watch catch up with Pod events, which arrive with a delay. It first waits until the watch has
-// seen all Pods ready. It then waits until the watch has seen a moment with at most maxReady ready Pods. It gives up
-// after 30 seconds in total.
+// awaitReadyAtMost waits for delayed Pod events. Suppose that a test deletes one of three ready Pods, and passes 2 as
+// maxReady. The watch first sees three ready Pods, and learns of the deletion later. The call returns once the count has
+// dropped to 2 or less, or fails after 30 seconds.
 func (w *watch) awaitReadyAtMost(ctx context.Context, maxReady int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
