@@ -50,9 +50,9 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout limits the default dial timeout to a quarter of a command's timeout. Because Kafka 0.9.0 ignores
-// ApiVersions, coordsvc may send two such requests and then try Metadata. Each of these three attempts can last a whole
-// dial timeout. The last quarter leaves time to report a broker that never answers.
+// dialsWithinTimeout is how many default dial timeouts must fit into a command's timeout. Connecting to a silent broker
+// can use up three. coordsvc tries two versions of ApiVersions, and then Metadata, in case the broker runs Kafka 0.9.0.
+// That release never answers ApiVersions. The fourth dial timeout leaves time to report the failure.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adapts the other timeouts in the settings to the time that a CLI command may take (lookup.default-timeout).

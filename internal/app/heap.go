@@ -13,8 +13,8 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent caps the GC percentage (GOGC). Go lets even a tiny heap grow to 4 MiB at 100%, to 8 MiB at 200%, and so
-	// on. At the cap, that size reaches heapRoom, so a higher percentage would only waste memory.
+	// maxGCPercent caps the GC percentage (GOGC) at 400. Suppose that the heap is tiny. Go still lets it grow to 4 MiB at
+	// 100%, and to 16 MiB at 400%. heapRoom asks for only 16 MiB, so a higher percentage would waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 
