@@ -95,8 +95,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// loadReloadable would also read the Kafka properties file, and a mistake there would block the reload. This secret
-		// has a file of its own, so hide the properties file by passing an empty config.
+		// Suppose that the password has its own file, and someone makes a typo in the Kafka properties file. The typo must not
+		// block reloading the password. So give loadReloadable an empty config, which names no properties file.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Clusters A and B may start with the same refresh token. When A uses the token, the endpoint may issue a replacement,
-	// which B then needs too. But A forgets the replacement if A's token file changes. So B must start sharing the token
-	// now, instead of at its first token request.
+	// Clusters with the same refresh token share a record of its latest replacement from the token endpoint. Take a
+	// reference to that record now, instead of at the first token request. By then, the other clusters may have switched to
+	// new tokens and dropped the record. The replacement would be lost.
 	g.sharedRefreshToken()
 	return g, nil
 }

@@ -12,9 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refresh token of each [grant] (one cluster's OAuth credentials). Several clusters can use the
-// same token, and the token endpoint may replace it. Those clusters point to one shared value, so that all of them see the
-// replacement.
+// refreshTokens lets clusters share an OAuth refresh token. Suppose that clusters A and B use the same token, and the
+// token endpoint gives A a replacement. B needs the replacement too. So this map points the credentials ([grant]) of both
+// clusters to the same [refreshToken].
 var refreshTokens = struct {
 	sync.Mutex
 
