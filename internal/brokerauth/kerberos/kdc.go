@@ -66,9 +66,8 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// Putting the primary KDCs first has a second benefit: a wrong key counts as only one failed login. A
-	// primary's refusal is final. In contrast, kinit asks a replica first, and then repeats a refused login on
-	// the primary. That counts as two failures.
+	// Suppose that our key is wrong. kinit would try a replica KDC and then the primary, causing two failed logins. We try
+	// the primary first and accept its refusal as final. Only one failure then counts toward locking the account.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

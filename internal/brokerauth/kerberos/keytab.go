@@ -168,8 +168,8 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		return key, nil
 	}
 
-	// After the KDC refuses a key, coordsvc pauses its logins so that the account isn't locked (see refusalPause). A missing
-	// key needs no pause, because the KDC has counted no failed login.
+	// The keytab has no suitable key, so report which encryption type the KDC prefers. This error doesn't pause later logins
+	// (see refusalPause). The KDC has counted no failed login, so the account isn't at risk of being locked.
 	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
 	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
 		k.owner, name, keytabSetting)

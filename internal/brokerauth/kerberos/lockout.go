@@ -11,9 +11,10 @@ import (
 // This file limits failed logins with an outdated keytab. Too many of them make the KDC lock the account, which also
 // locks out every other program that uses it.
 
-// refusalPause is how long coordsvc waits before it retries a key that the KDC has refused. A typical KDC locks the
-// account after five failed logins, but resets the count after 30 minutes without a failure. With this pause, the count is
-// reset even if three coordsvc instances share the account.
+// refusalPause is the wait before another login with a keytab that the KDC has refused. Suppose that three
+// coordsvc instances share an outdated keytab. Each fails once in two hours, so on average the failures are
+// 40 minutes apart. A typical KDC resets its failure count after 30 quiet minutes. The count thus stays
+// below five, where such a KDC locks the account.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records when a KDC last refused one of the keytab's keys. After a refusal, coordsvc doesn't log in with

@@ -19,8 +19,9 @@ type ticket struct {
 	server    string          // the server's principal without the realm; empty for a ticket from a ticket cache
 	encrypted messages.Ticket // only the server can decrypt it
 	key       types.EncryptionKey
-	// Both times are on our clock, not the KDC's. The first use after refreshAt starts the fetch of a new ticket. A ticket
-	// from kinit's ticket cache is different: it has no refreshAt, and expires is the KDC's time.
+	// Suppose that the KDC issues a 10-hour ticket. By our clock, it is due for replacement after 8 hours
+	// (refreshAt), and unusable after 9.5 ("expires"). A ticket from kinit's cache has no refreshAt, and takes
+	// its expiry time from the KDC's clock.
 	refreshAt, expires time.Time
 }
 
