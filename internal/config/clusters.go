@@ -272,9 +272,9 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns the mistakes in this named cluster's settings that [Load] did not report, as joined *Error values. Load
-// leaves them to Check if Sources.OneCluster is set, so that a command that uses one cluster doesn't fail because of a
-// mistake in another.
+// Check validates this named cluster's settings, and returns the mistakes as joined *Error values. [Load] postpones this
+// validation if Sources.OneCluster is set. That way, a command for one cluster doesn't fail because of a mistake in
+// another. Mistakes that Load has already reported are not repeated.
 func (l *Loaded) Check() error {
 	if l.mistakes == nil && l.checkDeferred {
 		l.checkDeferred = false // checkKafka must run only once, because it strips the protocol from the brokers

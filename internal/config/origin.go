@@ -36,8 +36,9 @@ func (o Origin) String() string {
 
 // Error is one mistake in the settings.
 type Error struct {
-	// Setting names the setting that is wrong, such as kafka.brokers. It can also be a name as the user wrote it, such as a
-	// typo or a Kafka client config. It is empty if the error needs no name, as for a settings file that can't be read.
+	// Setting says which name the mistake is about. For a bad broker address, it is "kafka.brokers". For a misspelled
+	// setting, it is the misspelling. For a mistake in a Kafka client file, it can be Kafka's name, such as
+	// "security.protocol". For an unreadable settings file, it is empty.
 	Setting string
 	Origin  Origin
 	Reason  string

@@ -16,9 +16,10 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that belong together. If a client file has the first setting of a group, and a
-// stronger source sets any of them, the file's values for the whole group are ignored. For example, if a flag gives the
-// user name, the password in the properties file may belong to someone else, and is ignored. See overriddenIn.
+// relatedSettings lists groups of settings that belong together. Suppose that a Kafka client file has Alice's user name
+// and password. A flag gives the user name Bob. Alice's password must not be used for Bob. So overriding one setting of a
+// group discards the file's values for the whole group. A group applies only if the file has its first setting, here the
+// password. See overriddenIn.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -103,17 +104,17 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// If the file lacks the first setting of a group, such as the password, keep the file's other values. A user name in
-		// the file can then be combined with a password from a flag.
+		// Suppose that the file has only a user name, and a flag supplies the password. The two should work together. So
+		// discard the file's related settings only if the file has its own password or similar (pair[0]).
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
 		}
 	}
-	// A keytab or ticket cache that the user chooses, for example with a flag, overrides the client file's conflicting
-	// Kerberos settings. kerberosPrincipal is deliberately missing from this list. A user who gives only a principal should
-	// still log in with the file's keytab, not with the default ticket cache.
+	// Suppose that the client file names a keytab, and a flag names a ticket cache. The flag wins, so ignore the file's
+	// conflicting Kerberos settings. A flag that names only a principal is no such conflict. The login should then still use
+	// the file's keytab, instead of the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range displacedSettings[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -122,9 +123,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor decides whether environment variables may override the file's OAuth options. If a required setting such as
-// the client secret is missing, it returns the variables. Otherwise it warns about each variable, and returns nil. This
-// differs from Strimzi's client, which always applies the variables and can thereby break a working login.
+// variablesFor returns the environment variables to apply to the file's OAuth login. They are applied only if the login
+// lacks a required setting, such as the client secret. Applying them to a complete login, as Strimzi's client does, could
+// break it. So for a complete login, variablesFor warns about each variable and returns nil.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {

@@ -158,15 +158,15 @@ func (s *Setting) schema() object {
 	return o
 }
 
-// addAllowedValues adds a setting's allowed values (l.OneOf) to the JSON schema o, in two forms: an enum, which text
-// editors use for suggestions, and a pattern, which accepts the values and l.synonyms in any letter case. It returns the
-// JSON types that the setting may have, which include boolean if "false" is a synonym.
+// addAllowedValues makes the JSON schema o accept the values in l.OneOf and their synonyms. It returns the JSON types that
+// the setting may have.
 func (l Limit) addAllowedValues(o object, types []string) []string {
 	values := make([]any, 0, len(l.OneOf)+1)
 	for _, v := range l.OneOf {
 		values = append(values, v)
 	}
 	words := append(slices.Clone(l.OneOf), slices.Sorted(maps.Keys(l.synonyms))...)
+	// Text editors use the enum for suggestions. The pattern accepts the values and their synonyms in any letter case.
 	spellings := []any{object{"enum": append(values, nil)}, object{"type": "string", "pattern": "^(" + anyCase(words...) + ")$"}}
 	if _, ok := l.synonyms["false"]; ok { // Helm reads YAML 1.1, in which off is the boolean false
 		types = []string{"string", "boolean", "null"}

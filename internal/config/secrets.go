@@ -63,8 +63,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
 	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
-		// A YAML key without a value may be the end of a password, like xyz in {password: abc,xyz}. So treat the key as a
-		// secret if it is unlike every known setting, or if it does not read like words.
+		// Suppose that the key has no value. It may then be the end of a password, so hide it unless it shows
+		// both signs of a typo.
 		return !known || !redact.IsName(key)
 	}
 	return !known && !redact.IsName(key)
