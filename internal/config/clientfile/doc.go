@@ -6,10 +6,10 @@
 // The package ignores configs that a lookup doesn't need, but an unsupported kind of login is an error. It warns about
 // ignored TLS and login configs that may matter (unused.go), and about values that look like mistakes (doubts.go).
 //
-// A properties file can contain secrets and certificates inline, and coordsvc should pick up changes to them without a
-// restart. So where a setting such as kafka.sasl.password-file would hold such a value, the function Read returns the
-// file's path instead. File.Text later extracts the value from the file. Reloading doesn't work for a pipe, which can be
-// read only once.
+// Suppose that client.properties contains a password. The function Read then sets kafka.sasl.password-file to the path of
+// client.properties itself. File.Text later extracts the password from that file. This lets coordsvc pick up a changed
+// password without a restart. Other inline secrets and certificates work the same way. A pipe can be read only once, so it
+// can't be reloaded.
 //
 // # Terms
 //

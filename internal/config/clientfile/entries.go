@@ -92,8 +92,8 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a client config whose value is the text of a secret or a certificate, not a file
-// name. The setting at settingPath gets the path of the properties file, and [File.Text] returns the text.
+// setInline is like setValue, but for inline secrets and certificates. With sasl.password=abc, the setting gets the path
+// of the properties file, and [File.Text] returns "abc".
 func (t *translator) setInline(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {

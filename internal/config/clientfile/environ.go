@@ -44,10 +44,11 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Skip a variable that has the same value as the file's option. An absent option is stored as "", so an empty variable
-		// looks like no change. But an empty ".algorithm" variable turns off the TLS host name check, so keep that one.
+		// Keep a variable if it differs from the option in the file. Also keep an empty ".algorithm" variable,
+		// because it turns off the TLS host name check. The comparison alone would miss that change, because an
+		// absent option is stored as "" too.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
-			// For an option that the file doesn't set, a variable counts only if it differs from what coordsvc does by default.
+			// If the file doesn't set the option, skip a variable that only asks for coordsvc's default behavior.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
 		}

@@ -111,9 +111,9 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile is like setLocation, but for the location of a keytab or a ticket cache, which may have a prefix such as
-// "FILE:" (see [KerberosPath]). It copies the location to the setting at settingPath, and reports whether it found a
-// client config with one of the given names.
+// kerberosFile copies the path of a keytab or a ticket cache from a client config to a coordsvc setting. It removes a
+// prefix such as "FILE:" (see [KerberosPath]). "names" lists the alternative names of the client config. The result
+// reports whether the config was found.
 func (t *translator) kerberosFile(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {

@@ -81,8 +81,8 @@ func (t *translator) credentialConfigNames(javaName, librdkafkaName string) []st
 		return []string{javaName, librdkafkaName}
 	}
 
-	// The values differ. Don't fall back on librdkafkaName, even if javaName has no value. That could pair a Java user
-	// name with a librdkafka password, or the other way around.
+	// Suppose that sasl.jaas.config has a user name but no password, and librdkafka's sasl.password is set. That password
+	// may belong to another user. So when the two configs disagree, look only under javaName.
 	return []string{javaName}
 }
 

@@ -30,9 +30,9 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// valueOrStandIn returns a rejected value for an error message, or the stand-in "in the file" if the value may be a
-// secret. The message then reads "the class in the file is not supported". A value is safe to show only if it is a single
-// word or a class name, and doesn't look like a generated password.
+// valueOrStandIn hides a value that may be a secret. Suppose that a user pastes a password where a Java class belongs. The
+// error should then say "the class in the file is not supported", without the password. So the function returns "in the
+// file" in place of the value. It shows only single words and class names that don't look like generated passwords.
 func valueOrStandIn(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
