@@ -176,8 +176,9 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that are not safe to stop and that are in-sync replicas of a failed broker's partition.
-// For example, if a partition has replicas 1 and 2, and broker 1 is down, the partition now depends on broker 2.
+// mustStayUp returns the brokers that must keep running until the brokers in "down" are back. It first finds
+// the partitions with a replica on a failed broker. From their in-sync replicas, it picks the brokers whose
+// verdict is NOT_SAFE.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

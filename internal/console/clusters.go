@@ -15,12 +15,14 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". If there are several clusters and all have names, that
-// parameter is required, so that a link to broker 2 can't show broker 2 of the wrong cluster. But a URL with no parameters
-// at all defaults to the first cluster. A missing parameter also selects the cluster without a name, if there is one.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". Suppose that there are two named clusters,
+// and a link points to broker 2 without naming either. A guess could show the wrong cluster's broker 2, so
+// chooseCluster returns an error.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
+	// A missing parameter matches the cluster without a name, if there is one.
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })
+	// Default to the first cluster if it is the only one, or if the URL has no parameters.
 	if wanted == "" && (len(p.clusters) == 1 || len(p.params) == 0) {
 		i = 0
 	}

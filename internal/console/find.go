@@ -104,9 +104,9 @@ func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// Keys with different advice go into different sections. But the page doesn't show each denied or
-		// nonexistent key's own advice, so ignore it here. The advice for a denied key can contain its name,
-		// which would give each key its own section.
+		// Suppose that the groups "a" and "b" are both denied, and the advice for each mentions its name. Comparing the advice
+		// would split them into two sections. So skip that comparison for denied and nonexistent keys, whose individual advice
+		// the page never shows.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

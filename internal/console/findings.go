@@ -10,9 +10,9 @@ import (
 type finding struct {
 	name  string
 	state mark
-	// A sentence about keys with this status consists of the prefix, the key or the number of keys, and one of the
-	// suffixes. Examples are "The coordinator of " + "orders" + " is still loading", and "" + "3 groups" + " are not
-	// served".
+	// These fields surround a key's name or a count of keys. Take the sentence "The coordinator of orders is still loading".
+	// The words before "orders" are the prefix, and the words after it are singularSuffix. A sentence about several keys
+	// uses pluralSuffix instead.
 	prefix, singularSuffix, pluralSuffix string
 }
 

@@ -157,8 +157,9 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Leave out "Page x of y" if it could be wrong. A request with a page token starts somewhere in the middle of the list,
-	// so x is unknown. A response with Gaps may hide keys from this user but still count them, so y could be too high.
+	// Leave out "Page x of y" if either number could be wrong. With a page token, the response starts somewhere in the
+	// middle of the list, so x is unknown. If more keys follow, y is computed from TotalSize. When the response has Gaps,
+	// that total may include keys that this user can't see.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -95,9 +95,9 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes returns a text that says what is wrong with the partitions. It spells out only the first problem in the list,
-// after the names of the partitions that have it. The other partitions are just counted, as in "2 other partitions have a
-// similar problem" at the end of the text.
+// causes summarizes what is wrong with the partitions. Suppose that the list has five partitions, and the first three have
+// the same problem. The text names those three, followed by a colon and their problem. It ends with "2 other partitions
+// have a similar problem" for the rest.
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

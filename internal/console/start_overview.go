@@ -40,8 +40,8 @@ type brokerTile struct {
 // These limits keep the overview cheap for Kafka, because every visit to the start page builds it.
 const (
 	overviewTimeout = 2 * time.Second
-	// The brokers go through all their groups once to count them for the overview, and again to find those that are
-	// rebalancing. The overview skips the second pass if the cluster has more than maxListedTwice groups.
+	// maxListedTwice is the largest number of groups for which the overview looks for rebalancing groups. That search makes
+	// the brokers list all their groups a second time. The first listing is needed to count the groups.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
 	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list

@@ -202,9 +202,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, waitCommand strin
 	}
 }
 
-// showUnknown fills in what the page shows for the verdict UNKNOWN. The response may still report a definite fault, such
-// as a lost controller quorum, which the word UNKNOWN would understate. The page then shows the response's own headline
-// instead of that word, on a colored background.
+// showUnknown fills in the page for the verdict UNKNOWN. Suppose that coordsvc can't tell whether broker 2 may stop, but
+// knows that the controller quorum is lost. A page titled "UNKNOWN" would sound too harmless. For such a definite fault,
+// the page shows the headline from the response's summary, on a colored background.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 

@@ -76,8 +76,8 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
-	// The SERVING and PARTITION_COUNT checks are often incomplete even in a healthy cluster. A warning would then be noise,
-	// and another part of the page reports real problems. The exception is a missing ACL, which the user can grant.
+	// Warn about a SERVING or PARTITION_COUNT gap only if granting a missing ACL would fix it. These two checks are often
+	// incomplete even in a healthy cluster. Another part of the page reports real problems.
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
 }
