@@ -193,8 +193,8 @@ func (s scene) host(node int32) string {
 
 func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
 
-// departingBrokers returns the brokers that are listed in Metadata at first and then disappear. In most scenes, coordsvc
-// therefore sees them leave the cluster (see [scene.start]).
+// departingBrokers returns the brokers that leave the cluster in this scene. [scene.start] lists them in Metadata
+// responses at first, so that coordsvc knows them before they leave.
 func (s scene) departingBrokers() []int32 {
 	switch s.name {
 	case "healing":
@@ -206,9 +206,9 @@ func (s scene) departingBrokers() []int32 {
 	}
 }
 
-// keepInMetadataUntil returns a hook for Layout.Alter that adds [scene.departingBrokers] to Metadata responses until the
-// caller sets the stopped flag. So in most scenes, coordsvc first sees those brokers as members of the cluster, and then
-// sees them leave.
+// keepInMetadataUntil returns a hook for Layout.Alter that makes [scene.departingBrokers] look like members of the
+// cluster. The hook adds them to Metadata responses while "stopped" is false. [scene.start] sets that flag once coordsvc
+// has discovered the brokers.
 func (s scene) keepInMetadataUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
