@@ -32,8 +32,8 @@ func Decode(content []byte) (string, error) {
 	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // most text is at least half zero bytes in UTF-16 and UTF-32
 		return "", errors.New("it looks like UTF-16 without a byte order mark, or UTF-32; save it as UTF-8")
 	}
-	// IndexRune finds both invalid UTF-8 and U+FFFD, which the decoder puts in place of invalid UTF-16. But a valid UTF-8
-	// file may contain that character too, so it is an error only if the original bytes are not valid UTF-8.
+	// Look for the first badly encoded character. Bad UTF-8 is still in the text, while bad UTF-16 has been decoded as
+	// U+FFFD. IndexRune finds either one. A valid UTF-8 file may contain a genuine U+FFFD, so never reject such a file.
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
 		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
 	}
