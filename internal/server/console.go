@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageMemoryFactor multiplies the memory that is reserved per request byte, if the request is for a console page. A page
-// needs more memory than an API call, because its HTML contains several escaped copies of each key. The size limit for a
-// page's request body is divided by the same factor, to offset the larger reservation.
+// pageMemoryFactor accounts for a console page's HTML, which contains several escaped copies of each key. For example, a
+// form of 1 MiB reserves as much memory as an API request of 4 MiB. To make up for this, a form may be only a quarter as
+// large as an API request.
 const pageMemoryFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

@@ -20,17 +20,17 @@
 // # Terms
 //
 //   - A step is one interceptor in the chain.
-//   - A reservation is the memory that the server sets aside for one call, based on an estimate. All reservations
-//     together must fit into MaxMemory.
-//   - A permit stands for one admitted call, and holds that call's reservation. At most MaxCallsInFlight permits exist
-//     at a time.
+//   - A permit admits one call to the server. At most MaxCallsInFlight permits exist at a time.
+//   - A reservation is the estimated memory that the server sets aside for one call. The call's permit holds it. All
+//     reservations together must fit into MaxMemory.
 //   - An inspection is an expensive call: ListKeys, ListPartitions, OkToStop, IsWhole, or a lookup with explanations.
-//   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, with a
-//     MaxCallsInFlight of 100, the share for inspections is 25 calls.
-//   - A slot is room in a share for one inspection, whether running or waiting. An inspection needs a slot in each
-//     share that applies to it, such as its cluster's and the whole server's.
-//   - A turn is permission to start running. An inspection may have to wait for its turn in a queue, until others have
-//     finished (turns.go).
+//     After getting its permit, an inspection takes slots, and then waits for a turn.
+//   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, inspections may use a
+//     quarter of MaxCallsInFlight.
+//   - A slot counts one inspection against a share, whether the inspection is waiting or running. An inspection takes a
+//     slot in each share that applies, such as its cluster's and the whole server's.
+//   - A turn lets an inspection stop waiting and start running. Until then, the inspection stays in a queue while
+//     others finish (turns.go).
 //
 // # Adding an RPC
 //

@@ -44,9 +44,9 @@ const (
 	maxOtherMessageBytes = 64 << 10
 	maxCheckBytes        = 4 << 10
 
-	// These are the HTTP/2 flow control windows. streamWindow is how many bytes a client may send on one stream before we
-	// read them. connWindow is how many bytes may be in transit on a whole connection, so it doesn't limit unread bytes.
-	// With a round-trip time of 10 ms, connWindow allows 400 MB/s.
+	// These are the HTTP/2 flow control windows, in bytes. streamWindow limits how much a client may send on one stream
+	// before we read it. connWindow limits only the data in transit on a connection. Bytes stop counting against connWindow
+	// when they arrive, even if we haven't read them. With a 10 ms round trip, connWindow allows 400 MB/s.
 	streamWindow = 64 << 10
 	connWindow   = 4 << 20
 
@@ -143,8 +143,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// onReleaseShare gives back the call's place in a share, and is nil if the call holds none. A share is the part of a
-	// server-wide limit that one cluster, or one kind of call, may use (see shares.go).
+	// Each cluster, and each kind of call, may use only part of the server's limits: its share (shares.go). onReleaseShare
+	// stops counting this call against its shares. It is nil if the call isn't counted against any.
 	onReleaseShare func()
 }
 
@@ -198,8 +198,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls in a row, and reuses one permit for all of them. The previous call has
-			// finished, but the permit may still hold that call's place in its cluster's share, so release that place.
+			// Suppose that a console page calls IsWhole and then ListKeys. Both calls use the same [permit]. IsWhole is finished
+			// by now, but still counts against its cluster's limits. Stop counting it before ListKeys starts.
 			permit.releaseShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

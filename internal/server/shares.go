@@ -145,8 +145,8 @@ func (s *shareLimiter) admitLookup(p *permit, cluster string) error {
 	heldByCluster := c.lookups.Add(need) - need
 	p.onReleaseShare = func() { c.lookups.Add(-need) }
 
-	// Compare two amounts: the memory that this cluster's earlier lookups hold, and what is left of the memory for calls. If
-	// the cluster holds more, refuse the new lookup. For example, a cluster that holds 51 MB is refused when 49 MB is left.
+	// Suppose that all calls together may use 100 MB, and this cluster's earlier lookups hold 51 MB. Only 49 MB remain for
+	// the other clusters. To protect them, refuse a lookup once its cluster holds more memory than is still free.
 	if heldByCluster > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.releaseShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")
