@@ -26,9 +26,9 @@ type Sources struct {
 // Collect registers the metrics whose values each scrape reads from s.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
-// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. Beyond the limit, the
-// brokers with the highest ids are added up under the label value "other". The metric for failed disks has no "other". It
-// shows a broker beyond the limit only if that broker has a failed disk.
+// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
+// lowest ids get one. The rest are added up under the label value "other". The metric for failed disks is an exception.
+// Among the remaining brokers, it lists each one with a failed disk, and omits the others.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed

@@ -19,8 +19,8 @@ var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_TRACES_EXPORTER", onOrOff},
 	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
 	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
-	// The next two variables choose the protocol for sending traces. coordsvc always sends traces over HTTP. One value still
-	// has an effect: http/json makes the exporter library send JSON.
+	// coordsvc always sends traces over HTTP, so the next two variables can't select another transport. They affect only the
+	// encoding: with http/json, the exporter library sends JSON.
 	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
