@@ -86,9 +86,9 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, for a name that may be a secret pasted by mistake. [Path] would hide "hunter2", but would
-// show "/etc/hunter2", which looks like an ordinary path. So if the file doesn't exist and Path would hide the name, Join
-// returns the name without dir.
+// Join is like filepath.Join, for a name that may be a secret pasted by mistake. Error messages later pass the result to
+// [Path], which hides suspected secrets. A directory in front could make a secret look like an ordinary path. So Join
+// leaves out dir if the name looks secret and the file doesn't exist.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
