@@ -17,7 +17,8 @@ import (
 // with the $'…' syntax, which some shells, such as dash, lack. In such a shell, the command gets a garbled argument. This
 // is still safe: the shell neither splits the argument nor executes any part of it.
 //
-// A command's argument can't contain a zero byte. If text has one, don't print the command. [Line] checks for zero bytes.
+// Quote doesn't reject zero bytes, although no command can receive one in an argument. Callers must check for them before
+// printing a command, as [Line] does.
 func Quote(text string) string {
 	special := func(r rune) bool {
 		return r >= utf8.RuneSelf || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./:=@%+,", r)
@@ -57,8 +58,9 @@ func Flag(name, value string) []string {
 func escape(word string) string {
 	var text strings.Builder
 	for _, b := range []byte(word) {
-		// Write a single quote in octal too, because a shell without $'…' would take \' for the end of the quoted text. Escape
-		// "!", because it triggers history expansion in old shells.
+		// Suppose that we wrote an apostrophe as \', and the user pasted the command into dash. That shell lacks
+		// $'…', so the apostrophe would end the quoting. An octal escape avoids this. Escaping "!" prevents
+		// history expansion in old shells.
 		if b < ' ' || b > '~' || b == '\'' || b == '\\' || b == '!' {
 			fmt.Fprintf(&text, `\%03o`, b)
 		} else {
