@@ -90,8 +90,9 @@ func countSlips(a, b Folded) int {
 		return 1
 	}
 
-	// The caller has trimmed the matching bytes from both ends. So the first typo is at the very start, and the last typo is
-	// at the very end. Try each way to undo the first typo. Then differAtEnd checks whether only the last typo remains.
+	// Suppose that "timeout" was typed as "tumeoot". Without the common prefix and suffix, the names are "imeou" and
+	// "umeoo". If there are exactly two typos, they must now be at the two ends. So skip each possible typo at the start,
+	// and let differAtEnd look for the second one.
 	for _, first := range allSlips {
 		possible := first.fits(a, b) && (first != swap || swapped(a, b))
 		if possible && differAtEnd(a[first.a:], b[first.b:]) {
