@@ -45,8 +45,8 @@ type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
 	// Inherited reports that the topic doesn't set this config itself. The value then comes from the responding broker's
-	// config, a cluster-wide default or Kafka's built-in default. In v0, Inherited is the wire field IsDefault, which Kafka
-	// 1.1 and later set only for built-in defaults.
+	// config, a cluster-wide default or Kafka's built-in default. In v0, Inherited can be wrongly false. It copies the wire
+	// field IsDefault, which since Kafka 1.1 covers only built-in defaults.
 	Inherited bool
 }
 

@@ -51,10 +51,10 @@ package kafkawire
 // header.go). In the body of a flexible version, every struct ends in tagged fields, and the length of a string or an
 // array is encoded as a uvarint with the value length+1.
 //
-// Most messages have a method named fields, which both encodes and decodes the body. It calls the codec once for each
-// field (see codec.go and the other codec_*.go files). The codec would slow down every lookup, so the headers and
-// FindCoordinator are encoded and decoded by hand. For FindCoordinator, make the changes of steps 2.3 to 2.5 below in
-// check(), Encode() and Decode().
+// Most messages encode and decode their body in one method, named fields. It calls the codec once for each
+// field (see codec.go and codec_*.go). The headers and FindCoordinator are exceptions. Every lookup uses
+// them, so they are written by hand for speed. To add a version of FindCoordinator, edit check(), Encode()
+// and Decode() wherever the steps below say fields().
 //
 // To add a version of a message:
 // 1. Raise its version range in the table of api.go, and set its first flexible version if it gets one

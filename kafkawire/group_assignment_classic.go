@@ -21,9 +21,9 @@ func (s *assignmentCodec) classicSubscription(c *codec, field string) {
 	}
 }
 
-// initOwnedEntries makes sure that the map s.Owned has an entry for each topic that the current member subscribes to. A
-// new entry is empty, and stays empty if none of the topic's partitions is assigned. Topics that didn't fit in s.Topics
-// get no entry.
+// initOwnedEntries adds the current member's subscribed topics to the map s.Owned, with empty partition lists. That way,
+// the map also shows subscribed topics that have no partition assigned. Existing entries are kept. Topics beyond the limit
+// of maxGroupTopics are left out.
 func (s *assignmentCodec) initOwnedEntries() {
 	for n, topic := range s.Topics {
 		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {

@@ -23,8 +23,8 @@ type MetadataRequest struct {
 	Topics []string
 	// AllTopics asks for every topic. If it is set, Topics must be empty.
 	AllTopics bool
-	// AllowAutoTopicCreation lets the broker create any topic in Topics that doesn't exist. Versions below v4 can't
-	// forbid that, so in those versions Encode rejects a request that names topics unless this field is true.
+	// AllowAutoTopicCreation lets the broker create any missing topic in Topics. Below v4, the protocol always allows this.
+	// So in those versions, a request that names topics must set this field, or Encode fails.
 	AllowAutoTopicCreation bool
 	// ClusterOperations asks for the caller's permissions on the cluster. Only v8 to v10 can return them, so Encode
 	// omits the field in other versions.
