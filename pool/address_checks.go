@@ -67,17 +67,17 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. Read the result with
-// [Cluster.AddressProblems]. The call returns early if ctx ends, and immediately if there is only one address. It has two
-// steps:
-//   - Ask each address for its cluster id, and wait about half a second for the responses. With discovery on, that time
-//     starts only after a first broker has responded. The wait is longer on a slow link, or if [Cluster.IDsDenied] is
-//     true. Once this step is done, later calls normally skip it.
-//   - Call [Cluster.CheckBrokerLists], which may take a few seconds.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. It asks each address for its cluster
+// id, and waits about half a second for the responses. Then it calls [Cluster.CheckBrokerLists], which may take a few
+// seconds. Read the result with [Cluster.AddressProblems]. The call returns early if ctx ends, and immediately if there is
+// only one address.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
+	// Later calls reuse this check, until the pool has a reason to ask again.
 	k := c.checkBootstrap()
 	c.mu.Unlock()
+	// With discovery on, the half second starts only after a first broker has responded. The wait is longer on a slow link,
+	// or if [Cluster.IDsDenied] is true.
 	k.wait(ctx)
 	c.CheckBrokerLists(ctx)
 }
@@ -141,9 +141,9 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
 
-	// A bootstrap address may belong to another cluster. Record its first response anyway, so that the pool can report the
-	// mistake. All other responses from foreign clusters are safe to ignore, because [identity.verify] rejects their
-	// connections. If a bootstrap address changes clusters later, the regular checks in visits.go report the change.
+	// Suppose that a bootstrap address leads to another cluster by mistake. Its first response gets past this check, so that
+	// the pool can report the mistake. Any other foreign response stops here. In both cases, [identity.verify] then rejects
+	// the connection. If all bootstrap addresses later move to another cluster, the regular checks in visits.go report it.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}

@@ -50,14 +50,15 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists detects bootstrap addresses that lead to different clusters even though the cluster ids are equal or
-// missing. If two addresses return broker lists that don't overlap, it compares the brokers behind those addresses.
-// Otherwise it returns immediately. It waits only for the first comparison, which the pool later repeats in the
-// background. [Cluster.AddressProblems] shows the result. [Cluster.CheckBootstrap] calls this method as its last step.
+// CheckBrokerLists detects bootstrap addresses of different clusters, even if their cluster ids are equal or missing. The
+// hint is that two addresses return broker lists that don't overlap. The pool then compares broker configs and topics, and
+// [Cluster.AddressProblems] shows the result. Without that hint, the call returns immediately. [Cluster.CheckBootstrap]
+// calls this method as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
 	c.mu.Unlock()
+	// Wait only for the first comparison of these addresses. The pool repeats it later in the background.
 	k.wait(ctx)
 }
 
@@ -277,9 +278,9 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// hasListenerIn reports whether listedBrokers shows the profiled broker at the address of one of its own listeners. If
-// so, listedBrokers probably comes from that broker's cluster. Comparing listedBrokers with p.brokers would not be
-// enough, because a cluster returns different addresses on each listener, such as INTERNAL and EXTERNAL.
+// hasListenerIn reports whether listedBrokers gives broker p.node an address from p.listeners. Suppose that broker 1 has
+// an INTERNAL listener at a:9092 and an EXTERNAL one at b:9094. Its cluster returns a different broker list on each
+// listener, so comparing lists is not enough. A list with broker 1 at either address probably comes from that cluster.
 func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 	return slices.Contains(p.listeners, listedBrokers.addrOf(p.node))
 }
@@ -287,9 +288,8 @@ func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
 // example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// A proxy may rewrite the addresses in Metadata, which makes one cluster look like two. Behind such a proxy, a broker's
-	// address in Metadata differs from the address in its config. So the first condition requires those two addresses to
-	// match for p's broker.
+	// A proxy that rewrites the addresses in Metadata makes one cluster look like two. Such a proxy would also make p's
+	// broker list disagree with p's own listener config. So p.hasListenerIn(p.brokers) first rules out a proxy.
 	return p.hasListenerIn(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.hasListenerIn(other.brokers)
 }
 

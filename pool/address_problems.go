@@ -225,9 +225,9 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 	return p
 }
 
-// listedWhileDown is how long Metadata must keep listing an unreachable broker before we conclude, without
-// other evidence, that the broker is running. By default, a crashed broker stays listed for only 9 seconds
-// with KRaft, and 18 seconds with ZooKeeper.
+// listedWhileDown tells a bad address from a crashed broker. By default, Metadata drops a crashed broker
+// after 9 seconds with KRaft, or 18 with ZooKeeper. So an unreachable broker that stays listed for longer
+// than listedWhileDown is probably running.
 const listedWhileDown = time.Minute
 
 // advertisedUnreachable looks for brokers whose advertised address coordsvc has never reached. It skips those that may

@@ -22,10 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits before it repeats a check, in two cases:
-//   - The request for a broker's id has failed with an error that is likely to last, usually an ACL denial. Kafka logs
-//     each denial, so frequent retries would fill its log.
-//   - All bootstrap addresses have turned out to lead to one cluster (see [comparison]).
+// askAgainAfter is how long the pool trusts a result that is unlikely to change soon. One such result is a lasting failure
+// to get a broker's id, such as an ACL denial. Kafka logs each denial, so frequent retries would fill its log. The other
+// is a [comparison] that found a single cluster behind all bootstrap addresses.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
@@ -61,9 +60,9 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.reconcileNodeID(l, node), nil
 }
 
-// reconcileNodeID records the id of the broker on the lease's connection, and returns the best id that the pool knows.
-// That is normally node. If node is NoNode, it is the id learned from another open connection to the same address, if
-// any.
+// reconcileNodeID records which broker the lease's connection leads to, and returns that broker's id. The caller passes
+// NoNode if it couldn't identify the broker. The result is then the id found on another open connection to the same
+// address, if any.
 func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()

@@ -129,9 +129,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.sawNotCoordinator = true
 			default:
-				// Stop trying to identify this broker, because its answers may be unreliable. For example, while broker 1 loads a
-				// partition, its state may be minutes out of date. It could still serve a key that has moved to broker 2, and so
-				// look like broker 2. Also tell the caller whether the error was an ACL denial.
+				// Any other error code ends the attempt, because the broker's answers may be unreliable. A broker that is loading
+				// a partition can be minutes out of date. It may still serve keys that have moved, and so be mistaken for their
+				// new coordinator. An ACL denial also ends up here, and the caller needs to know about it.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

@@ -23,9 +23,9 @@ import (
 //     and the pool closes its other connections to that broker. The pool also pings the other brokers immediately,
 //     because they are probably behind the same firewall.
 
-// oldConnGrace is a last wait before the pool replaces a silent connection. When a response is late, the pool repeats the
-// request on a new connection. Suppose that the broker was merely paused. On waking up, it responds on both connections at
-// almost the same time. The new connection may win by chance, so the old connection gets this much extra time.
+// oldConnGrace keeps the pool from replacing a healthy connection. When a response is late, the pool repeats the request
+// on a new connection. A broker that was merely paused responds on both at almost the same time. So after the new
+// connection responds, the pool waits this long before it gives up on the old one.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")

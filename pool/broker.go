@@ -129,8 +129,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// noteReleasedConn is called when cn comes back to the pool. It records that the broker works, if the broker has shown
-// on cn that it will serve us (see [kafkaconn.Conn.Accepted]).
+// noteReleasedConn updates the broker's health when cn returns to the pool. A successful login or request on cn is
+// evidence that the broker works. [kafkaconn.Conn.Accepted] has the exact rule.
 func (b *broker) noteReleasedConn(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()

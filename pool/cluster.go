@@ -74,9 +74,9 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //     broker, but has no connection to it. The broker may be down, or Metadata may no longer list its node id. The
 //     cause may also be on our side, such as a DNS failure.
 //
-// A broker's address can lead to a different broker. So if the [Want] has a node id, AcquireFor verifies that id once per
-// connection, and fails on a mismatch. If the id can't be determined (see [Cluster.Identified]), AcquireFor assumes that
-// it matches. Asking by node id also fails for a broker that shares its advertised address with another broker.
+// Suppose that the [Want] asks for node 1, but that broker's address leads to broker 2. AcquireFor checks the node id once
+// per connection, so it notices this and fails. It also fails if both brokers advertise the same address, since a dial
+// could reach either one. If the id can't be determined (see [Cluster.Identified]), AcquireFor assumes that it matches.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil && isYielding(ctx) {
 		c.giveWay(ctx)

@@ -110,10 +110,11 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler protects the brokers' request handler threads while ZooKeeper is down. A request that waits for ZooKeeper
-	// keeps blocking a thread even after its connection is lost, so each retry would block one more. If this field is true,
-	// the pool tries to limit the damage to one thread. After such a loss, it refuses requests that need ZooKeeper. The
-	// function [OneHandler] describes when the refusal ends. By default, the pool allows retries, possibly after a pause.
+	// OneHandler protects the brokers' request handler threads while ZooKeeper is down. Suppose that a request is waiting
+	// for ZooKeeper, and its connection breaks. The broker's thread stays blocked, so a retry would block a second one. By
+	// default, the pool allows the retry, possibly after a pause. If this field is true, the pool tries to block at most one
+	// thread. So after such a break, it refuses requests that need ZooKeeper. The function [OneHandler] documents when it
+	// accepts them again.
 	OneHandler bool
 
 	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.

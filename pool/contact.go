@@ -13,8 +13,8 @@ import (
 // A Contact holds what the pool knows about whether a broker is alive. It is better evidence than one failed request,
 // which may only have timed out in our own queue, or lost its connection at a proxy.
 type Contact struct {
-	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
-	// If the broker doesn't offer Metadata, a successful dial is enough.
+	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions. A
+	// server without the Metadata API can't be tested, so any successful dial sets Worked.
 	Worked bool
 	// Silence is how long the broker has kept dials or requests waiting without any response. Requests that may be slow
 	// even on a healthy broker don't count. Any response resets Silence to 0.

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// A broker that is cut off from the controllers keeps answering from stale metadata, so it returns outdated coordinators.
-// Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the broker lists
-// that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
-// [Cluster.rank]).
+// This file detects brokers that are cut off from the controllers. Such a broker keeps responding, but returns outdated
+// coordinators from stale metadata. Its responses look normal, but the other brokers stop listing it. Pings and Metadata
+// refreshes already give the pool each broker's list of brokers. The pool compares those lists, and prefers brokers that
+// are not cut off (see [Cluster.rank]).
 //
 // A bootstrap address may be a load balancer, with any broker behind it. Suppose that the address last listed brokers 1, 2
 // and 3, and then broker 2 stops listing broker 3. The address might lead to broker 3, so the pool marks it as cut off.
@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
 //
-// Suppose that b is a bootstrap address that no broker advertises, such as a load balancer. Any broker in b's own list
-// could then be behind that address. So the result is true if otherList lacks even one broker from b's list.
+// Suppose that b is a load balancer, and Metadata from there showed brokers 1, 2 and 3. If otherList lacks broker 3, b
+// counts as missing too, because b may lead to that broker.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.

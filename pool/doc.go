@@ -72,9 +72,9 @@ package pool
 //	certificates.go notices a certificate that has expired while older connections still work
 //	address_*.go    check whether each address leads to the right broker and cluster
 //
-// state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package
-// internal/kafkaconn implements a single connection. It doesn't import this package, but a dial can take the pool's
-// lock through the callback [kafkaconn.Config.Check].
+// The fields of a Cluster and their lock are in state.go. The status reports for operators are in status.go. Package
+// internal/kafkaconn implements a single connection. Never dial while holding the pool's lock, because a dial can take
+// that lock through the callback [kafkaconn.Config.Check].
 //
 //
 // Dials belong to the pool, and not to the callers that wait for them. If a caller is canceled, the dial that it caused

@@ -93,9 +93,9 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames makes text use the same setting names as err. A program can rename settings in the pool's errors, for
-// example from kafka.brokers to clusters.prod.brokers (see [Config.SettingNames]). Advice that is printed with such an
-// error should use the new name too. Pass the advice as text, and an error from the Cluster as err.
+// WithSettingNames renames the settings in a piece of advice, to match an error from a Cluster. Suppose that err says
+// clusters.prod.brokers instead of kafka.brokers, because of [Config.SettingNames]. WithSettingNames(err, "Check
+// kafka.brokers") then returns "Check clusters.prod.brokers", so the error and the advice agree.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// This file decides how the pool treats a broker that has a problem. The pool has two measures. An "avoided" broker is
-// used only as a last resort. With "no dial", the pool adds no new connection to the broker, but keeps using the open
-// ones. Checks such as [Cluster.CheckCertificates] may still dial. The table shows what follows each problem, and for how
-// long. An indented row is a special case of the row above.
+// This file decides how the pool treats a broker that has a problem. The pool can react in two ways. "Avoided" means that
+// it uses the broker only as a last resort. "No dial" means that it adds no connections, but keeps using the open ones.
+// Checks such as [Cluster.CheckCertificates] may still dial. The table below gives the reaction to each problem, and its
+// duration. An indented row is a special case of the row above.
 //
 //
 //	what happened                             what follows                 until
@@ -35,11 +35,10 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// A "lookup" in the table is any request from the pool's callers, not only FindCoordinator. The following failures say
-// little about the broker's health, so they don't count as failed lookups:
-//   - A failure on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
-//   - A hang-up that could come from a proxy that forbids the request's API (see mayBeBlocked).
-//   - A timeout or an invalid response, if the request can be slow on a healthy broker (see kinds.go).
+// The table's row about failed lookups covers all requests from the pool's callers, not only FindCoordinator. But three kinds of failure don't count as failed lookups, because they say little about the broker's health:
+//   - The cause is on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
+//   - The connection closes, but a proxy that forbids the API may have closed it (see mayBeBlocked).
+//   - A request that can be slow on healthy brokers times out or gets an invalid response (see kinds.go).
 //
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
@@ -59,9 +58,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunExemptionPeriod is how long [Cluster.Shun] has no effect on a broker after that broker returns a coordinator. The
-	// broker evidently works, so if some of its lookups failed, the coordinators of those keys probably weren't available
-	// yet.
+	// shunExemptionPeriod protects a working broker from [Cluster.Shun]. A broker that has returned a coordinator within
+	// this time is not shunned. If its other lookups failed, the likely cause is that those keys had no coordinator yet.
 	shunExemptionPeriod = time.Second
 )
 
@@ -146,8 +144,8 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding. That counts as a failed dial
-// unless the broker has accepted us before (see [health.accept]). The result reports whether it was counted.
+// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never worked
+// for us (see [health.accept]), this counts as a failed dial. The result is true in that case.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++

@@ -38,7 +38,8 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
-	// After half of rebootstrapAfter, give an early warning. A request that begins now could be retried on another cluster.
+	// After rebootstrapAfter, the pool starts over and may find another cluster. Warn callers halfway there, because a
+	// request begun now may be retried after that.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil

@@ -12,8 +12,8 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A waitCause is what can delay the broker's response to a request, such as a disk or ZooKeeper. The values are ordered
-// by their harm to the broker, and the highest ones tie up one of its threads.
+// A waitCause says what a request may wait for inside the broker, such as a disk or ZooKeeper. Higher values mean more
+// harmful waits. From onThread up, the waiting request occupies a broker thread.
 type waitCause uint8
 
 const (
@@ -148,10 +148,9 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsSlow = true
 }
 
-// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. The pool then doesn't avoid
-// the broker for responding late, and raises the size limit for responses to 32 MiB. With an [Admit] function in the
-// context, the limit is 1 GiB. ExpectSlow doesn't change the limit for ListGroups and ListTransactions, which is
-// [Config.MaxListBytes].
+// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response then doesn't
+// count against the broker's health. The size limit for a response rises to 32 MiB. If the context has an [Admit]
+// function, it rises to 1 GiB instead. ListGroups and ListTransactions keep their own limit, [Config.MaxListBytes].
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

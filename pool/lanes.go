@@ -75,12 +75,13 @@ type oneHandlerKey struct{}
 // ZooKeeper is down, each request that needs ZooKeeper blocks one of these threads. With the returned context, such
 // requests block at most one thread in the whole cluster. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// Suppose that a request is waiting for ZooKeeper, and its connection breaks. The broker's thread may stay blocked, and a
-// retry could block a second thread. So the pool refuses ZooKeeper requests from this context until one of these happens:
+// A request that waits for ZooKeeper can keep its thread blocked even after its connection breaks. A retry could block a
+// second thread. So after such a break, ZooKeeper requests that use the returned context fail until one of these happens:
 //   - A response to another caller shows that ZooKeeper works.
 //   - The broker with the blocked thread leaves the cluster.
-//   - The request was FindCoordinator, and is passed to [Cluster.ForgetLookup].
-//   - 30 seconds pass. This applies only if the request was not yet slow (see slowAfter) when its connection broke.
+//   - A caller passes the lost request to [Cluster.ForgetLookup] (FindCoordinator only).
+//   - 30 seconds pass, if the connection broke early (see slowAfter). An early break may just be a broker restart. After
+//     a later break, the thread is probably blocked, so waiting doesn't end the refusal.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

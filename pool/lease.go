@@ -96,10 +96,10 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // release it. An encoding error leaves it usable: Exchange reads the responses to the earlier requests, and sends neither
 // the bad request nor any later one.
 //
-// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. For each kind of such
-// request, only one Exchange call at a time may send to a broker, and the pool first makes sure that the broker responds.
-// If an earlier request of that kind has gone unanswered for too long, Exchange returns an error that wraps an
-// [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a [QuotaError].
+// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. Exchange calls with such
+// requests take turns, in one queue per broker and API. All requests that need ZooKeeper share a single queue. Before
+// sending, the pool makes sure that the broker responds. If the request ahead goes unanswered for too long, Exchange
+// returns an error that wraps an [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a [QuotaError].
 //
 // A firewall may silently drop an idle connection. So the first exchange on a lease may test the connection, and replace
 // it if it is dead. Ordinary coordinator lookups skip the test to save a round trip (see [Lease.needsPing]).

@@ -2,9 +2,9 @@ package pool
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// A SentLookup records where a FindCoordinator request was sent, and for which key type. Such a request can make the
-// broker create an internal topic, and hang if ZooKeeper is down (see [Lease.ExpectZooKeeper]). If no response comes,
-// these fields tell the caller which broker to ask about which topic.
+// A SentLookup records the destination and key type of a FindCoordinator request. Suppose that a lookup for a group gets
+// no response. The broker may be stuck on ZooKeeper while creating __consumer_offsets (see [Lease.ExpectZooKeeper]). To
+// find out, ask the broker at Addr whether that topic exists. KeyType determines which internal topic to ask about.
 type SentLookup struct {
 	// Addr is the address of the broker that received the request.
 	Addr    string
@@ -22,14 +22,15 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may be stuck in a broker, or nil. A broker can block on
-// ZooKeeper while it creates an internal topic for FindCoordinator (see [Lease.ExpectZooKeeper]). Meanwhile, the pool
-// holds back other requests that need ZooKeeper. The result is nil unless such a request has lost its connection, or its
-// caller has given up. After a lost connection, the result may be a newer request than the one that was lost.
+// UnansweredLookup returns a FindCoordinator request that may be stuck in a broker, or nil. A lookup can get stuck on
+// ZooKeeper while the broker creates an internal topic (see [Lease.ExpectZooKeeper]). Meanwhile, the pool holds back other
+// requests that need ZooKeeper. UnansweredLookup reports a lookup only once its caller has given up or a connection has
+// broken. If the pool has sent another such lookup since the break, the result is the newer one.
 //
-// If the broker turns out not to be stuck, pass the returned request to [Cluster.ForgetLookup]. The pool then sends
-// ZooKeeper requests again. If several slow requests have lost their connections, each may still be blocking a broker
-// thread. Forgetting one would be unsafe, so UnansweredLookup returns none of them.
+// If the broker turns out not to be stuck, pass the result to [Cluster.ForgetLookup]. The pool then stops holding back
+// requests that need ZooKeeper. This shortcut is unsafe after several slow requests have lost their connections. Each
+// could still be blocking a broker thread, and checking one says nothing about the others. So UnansweredLookup doesn't
+// report those requests.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()

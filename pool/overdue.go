@@ -47,9 +47,10 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take. It may be the caller's own request or an earlier one.
 	ZooKeeper bool
-	// Final is true if waiting and retrying won't help. This happens only with [OneHandler] or [Config.OneHandler], after a
-	// slow request has lost its connection. That request might still be blocking a broker thread, however much time has
-	// passed. A retry could block a second thread, so the pool keeps refusing.
+	// Final is true if waiting and retrying won't help. Suppose that a slow request loses its connection while
+	// it waits for ZooKeeper. Its broker thread may stay blocked, and its response will never arrive. A retry
+	// could block a second thread, which [OneHandler] and [Config.OneHandler] forbid. Only with those options
+	// does the pool keep refusing and set Final.
 	Final bool
 
 	text string
@@ -116,8 +117,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 
-	// It is our turn now, but an earlier request that lost its connection may still be blocking a broker thread. Our request
-	// could then block another, so it may have to be refused.
+	// Suppose that the previous request lost its connection while waiting for ZooKeeper. The lane is free again, but the
+	// broker's thread may still be blocked. req could block a second thread, so the lane may have to refuse it.
 	if err := ln.refusal(oneHandler); err != nil {
 		<-ln.slot
 		return err
@@ -299,17 +300,18 @@ func (ln *lane) forget(b *broker) {
 	}
 	ln.broker = nil
 
-	// The lane may be refusing requests in case ZooKeeper is down. But Kafka has just removed b from the cluster, and a
-	// removal needs a working ZooKeeper. So the lane can accept requests again.
+	// Suppose that a request to b lost its connection, so the pool suspects a ZooKeeper outage and refuses requests. Now
+	// Kafka has removed b from the cluster, which takes a working ZooKeeper. So stop refusing requests.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
 	}
 }
 
-// closeIfSlow is called when a firewall has silently dropped a connection to broker b (see [Cluster.replace]). Other
-// connections to b may be dead too, and the [lane] would wait forever for a response on one. So closeIfSlow checks whether
-// the lane's current request went to b and is slow (see [lane.isSlow]). If so, it closes that request's connection.
+// closeIfSlow keeps a dead connection from blocking the [lane], a queue that sends one request at a time. It is called
+// when a firewall has silently dropped some connection to broker b (see [Cluster.replace]). The lane's current request may
+// be on a dead connection too, and would then wait forever. If that request went to b and is slow (see [lane.isSlow]),
+// closeIfSlow closes its connection.
 func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -25,8 +25,8 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// Queue for c.mu, so that the goroutines that are already waiting for the lock run first. There is no data
-	// to protect here.
+	// This caller has low priority, so goroutines that are already waiting for c.mu should run first. Taking the lock puts
+	// it in line behind them. No data needs protection here.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay

@@ -52,8 +52,8 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: errClosed()}, nil
 	}
 
-	// The pool hands a free connection to a queued caller as soon as possible. So a connection that is still idle is of no
-	// use to anyone in the queue. A new caller can take it without jumping the queue.
+	// Taking an idle connection doesn't jump the queue. The pool has already offered each idle connection to the queued
+	// callers. None of them could use it, for example because they need other brokers.
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
@@ -122,8 +122,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		defer c.mu.Unlock()
 		w.paced = false
 
-		// The caller may be queued because all connections to the preferred broker are busy. If that broker has been silent
-		// for lateAfter, the pool no longer prefers it. So check again whether another broker can serve the caller.
+		// Suppose that the caller is waiting for broker 2, which the pool preferred. But broker 2 is hung, so its connections
+		// all stay busy. After lateAfter without a response, the pool stops preferring broker 2. So check now whether another
+		// broker can serve the caller.
 		c.serveQueueAt(w.node)
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
@@ -483,8 +484,9 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether broker b, which has no connection now, might support version v of FindCoordinator. If so, a
-// caller that gets no connection is told that brokers are unreachable, rather than too old. The caller holds c.mu.
+// maySupport reports whether the unconnected broker b might support version v of FindCoordinator. Suppose that broker 1 is
+// too old for v, and broker 2 is down. If broker 2 might support v, the error should blame the outage, not the version.
+// The caller holds c.mu.
 //
 // The pool learns a broker's FindCoordinator versions only by connecting to it.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
@@ -497,11 +499,12 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
-	// We have never connected to b, so we don't know its FindCoordinator versions. If b is a cluster member that is down, it
-	// might support v when it comes back. An address that Metadata omits doesn't count as a member. An address that failed
-	// with a TLS or SASL error doesn't count as down.
+	// We have never connected to b, so its FindCoordinator versions are unknown. Return true only if b may be a cluster
+	// member that is down. Such a broker might support v when it comes back.
 	kind := KindOf(b.whyUnconnected())
+	// An address that Metadata omits doesn't count as a member.
 	mayBeMember := b.discovered || c.discovered == 0
+	// An address that failed with a TLS or SASL error doesn't count as down.
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
 }
 

@@ -17,9 +17,9 @@ type session struct {
 }
 
 const (
-	// minSession is the shortest SASL session that can be renewed in time, because a broker allows only one authentication
-	// per second on a connection. If a misconfigured broker announces a shorter lifetime, the pool uses renewalPause
-	// instead.
+	// minSession is the shortest SASL session lifetime that the pool honors. A broker allows only one authentication per
+	// second on a connection. So a shorter session can't be renewed in time. If a misconfigured broker announces one, the
+	// pool ignores the lifetime and renews after renewalPause.
 	minSession = time.Second
 	// renewalPause is how long the pool waits before it renews a SASL session whose lifetime, as announced by the broker, is
 	// below minSession.

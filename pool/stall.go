@@ -17,9 +17,10 @@ type stall struct {
 	connections int   // how many connections have timed out since then
 }
 
-// minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. The
-// first connection might time out because a firewall has just begun to drop packets. But that firewall would also keep a
-// second connection from opening. So if a second connection opens and times out, the broker is to blame.
+// minStalledConnections is how many new connections must open and then time out before the pool reports a
+// [stall]. Suppose that a firewall starts dropping packets just after one connection opens. That connection
+// times out although the broker is healthy, but no second connection can open. Requiring two therefore keeps
+// the pool from blaming the broker for the firewall.
 const minStalledConnections = 2
 
 // noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection

@@ -43,7 +43,8 @@ type BrokerStatus struct {
 	// Admitted reports whether the broker has ever shown that it will serve the pool. Any one of these is enough:
 	//   - The broker accepted the pool's login.
 	//   - The broker answered a request other than ApiVersions.
-	//   - A dial succeeded, and the broker doesn't offer Metadata, which the pool would use as a test request.
+	//   - A dial succeeded, and the broker doesn't offer Metadata. Without Metadata, the pool has no request to test the
+	//     broker with, so it trusts the dial.
 	Admitted bool
 	// FindCoordinator is the FindCoordinator version that the newest connection uses, and FindCoordinatorRange is the
 	// range that the broker offers. Both are nil before the first connection.
@@ -103,10 +104,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns an entry for each discovered broker, and for each bootstrap address that no broker advertises. For
-// example, a broker that advertises kafka-1:9092 appears twice if the bootstrap address localhost:9092 also leads to it.
-// Several brokers can advertise the same address, and their entries then show the same status. Open, Idle and InUse are
-// zero in all but the first of those entries.
+// Brokers returns an entry for each discovered broker. It adds an entry for each bootstrap address that no broker
+// advertises. Such an address gets its own entry even if it leads to a discovered broker. Brokers that advertise the same
+// address show the same status. Their shared connections are counted only once, in the first entry. The other entries have
+// zero for Open, Idle and InUse.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

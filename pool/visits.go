@@ -73,8 +73,8 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
 
 	for _, b := range slices.Clone(queue) {
-		// Addresses are checked only while the pool is in contact with the cluster. A refused login also ends the pass,
-		// because more failed logins could lock the account.
+		// Suppose that one address has refused our login. Trying the remaining addresses could lock the account, so stop. Also
+		// stop if the pool has lost contact with the cluster.
 		if !c.Ready() || round.wasRefused.Load() {
 			break
 		}

@@ -18,16 +18,15 @@ import (
 // The pauses are chosen for a typical lockout policy. Such a policy locks an account after five failed logins, and resets
 // the count after 30 minutes without a failure.
 const (
-	// firstLoginPause follows the broker's first refusal after a successful login. It is short, because Kafka may simply not
-	// have received a new password yet.
+	// firstLoginPause is the wait after the broker first refuses a login at an address where logins used to work. It is
+	// short, because a newly rotated password may not have reached Kafka yet.
 	firstLoginPause = 2 * time.Minute
 	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing
 	// with the same account, and together they could reach five failures. So this wait exceeds the 30 minutes
 	// after which the count resets.
 	secondLoginPause = 32 * time.Minute
-	// longLoginPause is the longest wait before the pool checks the address again. It follows a refused login in three cases
-	// (see [logins.beginPause]):
-	//   - A wait of secondLoginPause or longer has ended, and the login is still refused.
+	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool waits this long in three cases (see [logins.beginPause]):
+	//   - The login is still refused after the two shorter pauses.
 	//   - No login at this address has ever worked.
 	//   - The refusal came from a token endpoint, a KDC or AWS.
 	longLoginPause = 2 * time.Hour
@@ -97,9 +96,10 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		// If b refused our login earlier and accepts it now, the credentials work again, so end the pause at every address.
-		// Also end any pause caused by the issuer of the credentials (a token endpoint, a KDC or AWS). All addresses use the
-		// same issuer, and it has just worked for b.
+		// A refused login pauses the checks of an address. The success at b ends the pause at "other" in two cases:
+		//   - b had refused our login too, so its success shows that the credentials work again.
+		//   - The credentials' issuer (a token endpoint, a KDC or AWS) caused the pause. All addresses share that issuer, and
+		//     it has just worked for b.
 		if hadRefused || other.logins.refusedByIssuer {
 			other.logins.refusedUntil = 0
 		}

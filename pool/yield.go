@@ -23,13 +23,14 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
 // not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
-//   - Low-priority callers share three quarters of MaxConnectionsPerBroker at each broker, but at least one connection.
-//     With a maximum of 4, for example, three can hold a connection. A fourth waits for its turn until its context ends.
-//   - They queue behind all ordinary callers, and have a separate queue limit. The limit is MaxWaiters for up to 99 brokers,
-//     twice that for 100 to 199, and so on.
-//   - The pool may abort a low-priority request to free a connection for an ordinary caller. This happens only if
-//     low-priority callers or the pool itself hold all of the broker's connections. The ordinary caller first waits half a
-//     second, or AcquireTimeout if shorter. The aborted request fails with an error of kind [Exhausted].
+//   - Connections: low-priority callers together may hold three quarters of MaxConnectionsPerBroker at each broker.
+//     This share is never less than one connection. Further callers wait for their turn until their contexts end.
+//   - Queue order: low-priority callers wait behind all ordinary callers.
+//   - Queue length: low-priority callers have their own limit. It is MaxWaiters for up to 99 brokers, twice that for
+//     100 to 199, and so on.
+//   - Preemption: the pool may abort a low-priority request to free a connection for an ordinary caller. This happens
+//     only if low-priority callers or the pool itself hold all of the broker's connections. The ordinary caller first
+//     waits half a second, or AcquireTimeout if shorter. The aborted request fails with an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -68,8 +69,9 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.yieldingLimit() && c.mayDial(b, now)
 }
 
-// waitsForYieldingLimit reports whether want has low priority (see [Yielding]), and at least one broker that it accepts
-// has no room for another low-priority caller (see [Cluster.yieldingLimit]). The caller holds c.mu.
+// waitsForYieldingLimit reports whether [Cluster.yieldingLimit] may be the reason why a caller is still queued. That limit
+// applies only to low-priority callers (see [Yielding]). The result is true if any suitable broker has reached the limit.
+// The caller holds c.mu.
 func (c *Cluster) waitsForYieldingLimit(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isAtYieldingLimit(want, b) })
 }
