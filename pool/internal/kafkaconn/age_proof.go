@@ -19,9 +19,9 @@ import (
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. Either the server is older than Kafka
-	// 0.10, or the connection was lost by chance. The negotiation handles this error itself, by opening a new connection and
-	// guessing that the server is old.
+	// errAgeUnproven means that the server's age can only be guessed. Suppose that it answers Metadata v0, and then hangs up
+	// on v1. It may be older than Kafka 0.10, or the hang-up may be a coincidence. The negotiation doesn't fail: it replaces
+	// the lost connection, and treats the server as old.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
@@ -72,13 +72,12 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guessPseudoVersion chooses what to remember about a server that seems older than Kafka 0.10, but has not proved it.
-// The result is normally guessedNoAPIVersions, which the Dialer forgets soon (see [GuessedFor]). Otherwise it is
-// noAPIVersions, which the Dialer remembers for longer.
+// guessPseudoVersion decides how long the Dialer relies on a guess that the server is older than Kafka 0.10. If the server
+// seemed old last time too, and a request has timed out, it returns noAPIVersions. That result lasts for [learnedFor].
+// Otherwise it returns guessedNoAPIVersions, which lasts only for [GuessedFor].
 func (n *negotiation) guessPseudoVersion() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
-		// This server seemed older than Kafka 0.10 in the previous negotiation too. Each negotiation delays lookups by
-		// seconds, because requests to this server time out. So return noAPIVersions, which the Dialer remembers longer.
+		// This server lets unknown requests time out, so each negotiation delays lookups by seconds. Negotiate less often.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions

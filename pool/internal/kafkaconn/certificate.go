@@ -36,8 +36,9 @@ func markRejections(cfg *tls.Config) {
 	}
 }
 
-// nextExpiry returns the earliest time at which a certificate of the handshake expires, or nil. It skips certificates
-// that have already expired, because the TLS configuration has evidently accepted them.
+// nextExpiry returns when the next of the handshake's certificates expires, or nil if none will. Suppose
+// that one expired yesterday, but the handshake still succeeded. Our TLS configuration evidently tolerates
+// that certificate, so nextExpiry skips it.
 func nextExpiry(state tls.ConnectionState) (first *time.Time) {
 	for _, cert := range append(slices.Concat(state.VerifiedChains...), state.PeerCertificates...) {
 		isSooner := first == nil || cert.NotAfter.Before(*first)

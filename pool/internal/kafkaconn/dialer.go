@@ -243,8 +243,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// limitAsLikelyCause helps to build the list of likely causes in an error message. limit describes one of Kafka's
-// connection limits. The result is that text followed by a comma, or "" if a connection limit can't be the cause.
+// limitAsLikelyCause returns the first item for a message such as "likely causes: a connection limit, an overloaded
+// broker". The item is the argument plus a comma. With TLS, it is empty, so the message names only the other causes.
 func (d *Dialer) limitAsLikelyCause(limit string) string {
 	// Kafka applies its connection limits before the TLS handshake. With TLS, the handshake has already succeeded, so no
 	// limit can have caused the failure.
@@ -296,7 +296,8 @@ func (d *Dialer) NoResponseYet() error {
 		"if this persists, check the port in "+d.addrSetting()+" and kafka.tls.*, and look for "+limitThatDelays)})
 }
 
-// SpokeRecently reports whether a negotiation with the address has succeeded with ApiVersions in the last ten minutes.
+// SpokeRecently reports whether the server has successfully answered ApiVersions on a new connection in the
+// last ten minutes.
 func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
 // Forget makes the Dialer forget which version of the ApiVersions request to send first. The next connection then

@@ -41,9 +41,8 @@ const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 
-	// A hangUpError records the API of the request on which the peer hung up. But a [Causes] error holds the errors of
-	// several attempts. Its hangUpError could be from an earlier request, with a different API. So report no hang-up for
-	// such an error.
+	// Suppose that the peer hangs up on ApiVersions, and a later attempt with Metadata times out. A [Causes] error then
+	// holds both failures. Reporting a hang-up on ApiVersions would describe the wrong attempt, so return false.
 	if !closed || errors.As(err, new(Causes)) {
 		return 0, false
 	}

@@ -25,10 +25,10 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers lets us guess a broker's Kafka release from the request versions that it offers. For example, Fetch v13
-// first appeared in Kafka 3.1. The rows go from oldest to newest. Kafka 3.3 and 3.4 offer the same versions, so they share
-// a row. For a new row, avoid APIs that brokers forward to the controller. With an older controller, a broker doesn't
-// offer the newest versions of those APIs.
+// releaseMarkers lets us guess a broker's Kafka release from its API versions. Each row names an API version that first
+// appeared in that release, from oldest to newest. Kafka 3.3 and 3.4 offer clients the same API versions, so they share a
+// row. Don't base a new row on an API that brokers forward to the controller. An older controller limits the offered
+// versions of such APIs, which could make the broker look older too.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

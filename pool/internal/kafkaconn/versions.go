@@ -17,9 +17,9 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that the broker only seems older than Kafka 0.10, because it didn't respond to ApiVersions or
-	// Metadata v1. The guess may be wrong, so the connection must be replaced after [GuessedFor]. Guessed is false if
-	// [negotiation.guessPseudoVersion] has decided to trust a repeated guess.
+	// Guessed marks a connection that must be replaced after [GuessedFor], to check the broker's age again. The broker
+	// responded to neither ApiVersions nor Metadata v1. That suggests Kafka before 0.10, but doesn't prove it. Guessed is
+	// false if [negotiation.guessPseudoVersion] has decided to trust a repeated guess.
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.

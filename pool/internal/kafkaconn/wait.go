@@ -140,8 +140,9 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
 
-	// The hang-up could also come from a proxy that blocks certain APIs. But a proxy has to allow the APIs that every client
-	// needs, such as Metadata (see [IsEssential]). So only a hang-up on one of those APIs suggests a missing SASL login.
+	// Suppose that the connection closes on ListGroups. The cause could be a missing SASL login, or a proxy that blocks
+	// ListGroups. But a proxy must allow Metadata, because every client needs it. So blame SASL only for essential APIs like
+	// Metadata (see [IsEssential]).
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
