@@ -99,9 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, but the call may run out of time first. So save this error as a provisional result. If
-		// b.hedged is true, this batch was slow and its keys have already been resent. The newer attempt may have saved its
-		// own error. In that case, save this batch's error only if it came from Kafka itself.
+		// Save this error for the call to return if it runs out of time during the retry. But suppose that this batch was
+		// slow, so its keys were resent (b.hedged). The newer attempt saves an error, and then this batch times out. That
+		// timeout must not overwrite the saved error. So a hedged batch saves only errors from Kafka itself.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -118,9 +118,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// A key gets the blame only if it was the only key in the failed request. That is true in a batch of one key. With
-		// b.single, the batch sends one request per key, without waiting for responses in between. Then only the first
-		// unanswered key is blamed, because the broker may never have read the later requests.
+		// Blame a key only if a request for that key alone has failed, as in a one-key batch. Suppose that a batch pipelines
+		// separate requests for keys x, y and z (b.single). The broker answers x and then closes the connection. Only y gets
+		// the blame, because the broker may never have read the request for z.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -23,10 +23,10 @@ const (
 	// splitFactor controls how fast the Finder narrows down a bad key. Suppose that a batch of 80 suspected keys gets no
 	// valid response. The Finder divides 80 by splitFactor, and retries the keys in batches of at most 10.
 	splitFactor = 8
-	// minSuspectTimeout and maxSuspectTimeout bound the timeout for a batch of suspected keys (see
-	// [suspicion]). Only one such batch per key type runs at a time. While a bad key makes its batch hang, the
-	// other suspected keys must wait. So the timeout starts short. But the brokers may just be slow, so the
-	// timeout doubles when a batch times out without any response.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout for retrying keys that may be making requests hang (see
+	// [suspicion]). These retries run one batch at a time per key type. The timeout starts short, so that one hanging batch
+	// doesn't hold up the others for long. It doubles whenever a batch times out without any response, since the brokers may
+	// just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder starts to back off (see
 	// [isolation.pause]).
@@ -96,15 +96,15 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate limits the harm from retrying suspects, the keys that may be making brokers hang up or go silent. It caps the
-// timeout of their batch. New calls for these keys wait until the batch has ended, so that a bad key isn't mixed with good
-// keys again. The caller holds Finder.mu.
+// isolate limits the harm that batch b can do. Its keys are suspects: one of them may be making brokers close connections
+// or stop responding. isolate caps the timeout of b. It also makes new calls for these keys wait until b has ended. That
+// keeps a bad key from being mixed with good keys again. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
-		// A new call for this key waits on a placeholder lookup, which is never sent. After the batch has ended,
-		// [pending.mergeHeldCalls] moves the call to a real lookup.
+		// Until b ends, new calls for this key must stay out of ordinary batches. This placeholder collects those calls, and
+		// is never sent. Afterward, [pending.mergeHeldCalls] moves them to a real lookup.
 		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion}
 	}
 }

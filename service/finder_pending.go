@@ -77,10 +77,11 @@ func (p *pending) add(c *findCall) {
 	p.dispatch()
 }
 
-// joinable lets calls for the same key share one request. It returns the key's queued lookup, or the placeholder on which
-// [pending.isolate] holds calls back. If there is neither, the first result is nil. The second result is the key's queue:
-// p.suspects if that has an entry for the key, and otherwise p.fresh.
+// joinable returns the unsent lookup for key, so that calls for the same key can share one request. It returns nil if
+// there is none. The second result is the queue where the key belongs.
 func (p *pending) joinable(key string) (*lookup, *line) {
+	// This entry may be a placeholder, which collects new calls while a suspected key is being retried (see
+	// [pending.isolate]).
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
 	}
@@ -115,8 +116,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues the lookups for a retry after a pause, without blocking the caller. During the pause, a new call for one
-// of the same keys gets its own lookup. But if [pending.isolate] is holding that key back, the call waits for the retry.
+// addLater queues the lookups for a retry after a pause, without blocking the caller. New calls for the same keys don't
+// wait out the pause, but start separate lookups. Keys suspected of breaking requests are the exception: [pending.isolate]
+// can make new calls wait for the retry.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)

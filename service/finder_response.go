@@ -59,8 +59,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// Remember the index of each key whose entry is not at the same position in the response. The map holds only keys from
-	// the request, so an oversized response can't make it grow.
+	// The entry for keys[i] should be rows[i]. If it isn't, this map remembers i, so that the second loop can fill in
+	// results[i]. Only requested keys go into the map, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

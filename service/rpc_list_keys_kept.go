@@ -18,12 +18,13 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each list is stored in a [listingSlot]. To save memory, callers can share a slot if they ask for the same key type,
-// brokers and partitions. When ListKeys stores a newer list in a slot, all callers that share the slot continue with the
-// newer list (see [keptListings.keep]).
+// Each list is stored in a [listingSlot], which callers can share to save memory. Suppose that caller A has read its first
+// page. Caller B then asks for the same key type, brokers and partitions. B's newer list replaces A's list in the slot
+// (see [keptListings.keep]), so A's second page comes from B's list.
 //
 // A later page must never have older data than the caller's first page. So ListKeys reads each first page from Kafka, and
-// puts the slot's random id in the page token. A later page is served from a slot only if the token has that slot's id.
+// records the [listingSlot]'s random id in the page token. Later pages reuse only a slot that the token names. That is
+// safe, because the list in a slot can only get newer.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -37,9 +38,9 @@ type listingSlot struct {
 	expiry    *time.Timer
 }
 
-// find returns a stored key list from which ListKeys can serve a later page, or nil if there is none. It looks for a
-// [listingSlot] with the given selection (see [keyQuery.selection]) and one of the given ids. The ids come from the
-// caller's page token.
+// find returns a stored key list for serving a later page, or nil if there is none. The list must be for the same key
+// type, brokers and partitions (see [keyQuery.selection]). It must also be in a slot that the caller has used before. The
+// argument "ids" names those slots, and comes from the page token.
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()

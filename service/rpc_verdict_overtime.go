@@ -29,8 +29,8 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 		left := time.Until(deadline)
 		margin := left - withMargin(left)
 
-		// withMargin reserves up to 100 ms before the caller's deadline, so that the response arrives in time. Let the last
-		// check of the cluster use half of that reserve.
+		// Suppose that withMargin ends the RPC's regular work 100 ms before the caller's deadline. This context then ends 50
+		// ms later. That leaves 50 ms to recheck the cluster, and 50 ms to deliver the response.
 		limit = min(limit, left-margin/2)
 	}
 
