@@ -203,8 +203,8 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		unresolved = slices.DeleteFunc(unresolved, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
 	}
 
-	// Don't report the remaining groups as missing. The broker may be too old to show groups without members, or may have a
-	// group type that coordsvc doesn't support.
+	// Suppose that the broker is too old to show groups without members, or coordsvc doesn't support a group's type. A group
+	// could then exist although no API found it. So don't report such groups as missing.
 	if doubt != nil {
 		setNotSeen(unresolved, doubt)
 		return nil

@@ -102,8 +102,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
-	// A member that only gains partitions can catch up at its next heartbeat, so it rarely holds up a rebalance. Mark
-	// such members as Awaited only if losingPartitions is empty.
+	// Suppose that member x must give up a partition, and member y only gains one. Only x gets the state Awaited, because y
+	// can catch up at its next heartbeat. If nobody is losing partitions, y gets that state instead.
 	if losingPartitions == nil {
 		losingPartitions = gainingPartitions
 	}
@@ -143,8 +143,9 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics. Callers
-	// are granted name prefixes. The empty name matches only the empty prefix, which covers all topics.
+	// The group's regular expression can reveal any topic name. So show it only to a caller who may see all topics. Asking
+	// about the empty name tests exactly that. Permissions are name prefixes, and only the all-covering empty prefix matches
+	// the empty name.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

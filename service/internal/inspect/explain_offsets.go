@@ -39,10 +39,10 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks groups that may be stuck behind an open transaction. An offset written in a transaction is
-// "pending" until the transaction ends, and consumers must wait for it. For each group and blocked partition, the map
-// holds the last committed offset. If that offset has changed by the next check, the partition is making progress. Each
-// coordinator has its own map.
+// pendingOffsets tracks one coordinator's groups that may be stuck behind an open transaction. Suppose that a group has
+// committed offset 40 on a partition, and an open transaction has written offset 50. The offset 50 is "pending": consumers
+// must wait until the transaction ends. The map stores 40 under the group's Explanation and the partition. If
+// [pendingOffsets.check] later reads a different committed offset, the partition is making progress.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {

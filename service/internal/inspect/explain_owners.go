@@ -97,10 +97,8 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// check is the [keyCheck] that confirms that a group's partitions stay unassigned. It sends DescribeGroups again, updates
-// each group's Description, and removes from w.unowned the partitions that no longer lack an owner. It returns the groups
-// that still have a partition in w.unowned. But if the response has no valid description of a group, check drops that
-// group and sets its ReadingNotSeen.
+// check is the [keyCheck] that tests whether partitions stay unassigned. It fetches a fresh Description of each group with
+// DescribeGroups. It returns the groups in which some partition from w.unowned is still unassigned.
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))
@@ -110,12 +108,14 @@ func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*E
 
 	return slices.DeleteFunc(suspects, func(e *Explanation) bool {
 		n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
+		// Without a valid description, drop the group, and record why it could not be checked.
 		if n < 0 || groups[n].ErrorCode != kafkawire.ErrNone || groups[n].State == "Dead" {
 			e.ReadingNotSeen = readingGap(Cause{Text: "the group moved or changed during the check", Failed: true})
 			return true
 		}
 		e.Description = groupDescription(&groups[n], classic.groupType, w.how)
 
+		// Keep in w.unowned only the partitions that are still unassigned.
 		left := 0
 		for topic, list := range w.unowned[e] {
 			list = slices.DeleteFunc(list, func(p int32) bool { return !e.Description.subscription.lacksOwner(topic, p) })

@@ -59,9 +59,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closestNames returns, for each key, the most similar name in lists other than the key itself, or "" if none is within
-// a few typos. It skips the candidates that maySee rejects. The second result is how many candidates it went through. If
-// ctx ends during a long search, the first result is nil.
+// closestNames searches the lists for the name closest to each key. For the key "ordrs", it might return "orders", or ""
+// if no name is within a few typos. It skips exact matches, and names that maySee rejects. The second result counts the
+// candidates examined. If ctx ends during a long search, the first result is nil.
 func closestNames(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

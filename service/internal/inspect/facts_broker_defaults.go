@@ -19,9 +19,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// readDefaultEarly returns the brokers' highest default min.insync.replicas, without waiting for the list of user
-// topics. [Inspector.readDefault] needs a topic that inherits the setting, so readDefaultEarly passes it an internal
-// topic. The result is the zero value if no internal topic inherits the setting.
+// readDefaultEarly returns the brokers' highest default min.insync.replicas. A broker reveals its default in the configs
+// of any topic that inherits the setting (see [Inspector.readDefault]). Using an internal topic for this avoids waiting
+// for the list of user topics. The result is the zero value if no internal topic inherits the setting.
 func (i *Inspector) readDefaultEarly(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -106,11 +106,12 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 }
 
 // highestDefault returns the highest default min.insync.replicas among the given brokers. Defaults can differ during a
-// rolling restart, and a partition's leader applies its own default. Pass a topic that doesn't set min.insync.replicas.
-// When asked for that topic's configs, each broker then fills in its own default.
+// rolling restart, and a partition's leader applies its own default. A broker reveals its default in the configs of any
+// topic that doesn't set the value. So highestDefault asks each broker about the given topic, which must not set
+// min.insync.replicas.
 //
-// A broker may seem to be up, and still fail the request for the topic's configs. The second result, notSeen, then holds
-// the reason. Brokers that are down or that deny access are left out of notSeen.
+// Suppose that broker 2 answers Metadata, but the request that would reveal its default times out. The second result,
+// notSeen, then describes the timeout. If broker 2 were down or had denied access, notSeen would stay empty.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		// Send a small request first, to tell a broker that is down from one that only fails to return configs.
@@ -131,9 +132,9 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// A broker is probably down if it failed even the Metadata request, or if it has already timed out during this call.
-		// Record that its default min.insync.replicas is unknown, and let package verdict decide whether that matters (see
-		// [Facts.Unread]).
+		// Two signs suggest that the broker is down. One is an earlier timeout in this call (isSlow). The other is failing
+		// before the request for configs, which leaves d.notSeen empty. Record that this broker's default is unknown, and let
+		// package verdict decide whether that matters (see [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

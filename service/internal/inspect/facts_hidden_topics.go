@@ -20,9 +20,9 @@ type Visibility struct {
 	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
 	// proves nothing.
 	Unlisted Cause
-	// Likely is true if coordsvc probably sees every topic. It is a guess, made when the search for hidden topics is
-	// incomplete. Kafka let coordsvc describe a random topic name, which suggests an ACL that allows all topics. A DENY ACL
-	// would override that permission, so a topic could still be hidden.
+	// Likely is true if coordsvc probably sees every topic, although the search for hidden topics was incomplete. The
+	// evidence is that coordsvc is authorized to describe a randomly named topic. That suggests an ACL that allows all
+	// topics. It is no proof, because a DENY ACL could still hide a topic.
 	Likely bool
 	// NoACLs is true if the brokers don't support Kafka's ACL APIs. Such brokers may still hide topics through another kind
 	// of authorization. coordsvc fills in this field only if the search for hidden topics was incomplete.
@@ -53,9 +53,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guessFromRandomTopic is the fallback when the search for hidden topics is incomplete. Its arguments say whether Kafka
-// let coordsvc describe a random topic name. In practice only a wildcard permission covers a random name, so success
-// suggests that coordsvc sees all topics (see [Visibility.Likely]).
+// guessFromRandomTopic guesses whether coordsvc sees all topics, when the search for hidden topics is incomplete. In
+// practice, only a wildcard permission covers a random topic name. So permission to describe such a name suggests that
+// coordsvc sees all topics (see [Visibility.Likely]). The arguments are the outcome of testing one random name.
 func (v Visibility) guessFromRandomTopic(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

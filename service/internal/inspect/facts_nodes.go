@@ -34,8 +34,8 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether an absent broker might rejoin the cluster. It returns false only if there is no sign of any
-// broker besides those in Metadata. ok-to-stop uses the result to decide whether to advise waiting.
+// MayReturn reports whether an absent broker might rejoin the cluster. Suppose that Metadata lists only broker 1, but
+// broker 2 still has replicas. The result is then true, and ok-to-stop advises waiting for another broker.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 

@@ -131,8 +131,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the user to grant it.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that asks one broker for the coordinators of s.keys. The shared flag *allowed says whether
-// ACLs seem to allow requests about made-up keys. The returned function updates this flag, and so do other checks.
+// lookUpAll returns a function that asks one broker for the coordinators of all keys in s.keys. These keys are made up, so
+// ACLs may deny them. The flag *allowed says whether ACLs seem to allow such keys.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
@@ -145,6 +145,7 @@ func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 		found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
 		if err == nil {
 			err = orDenial(found, nil)
+			// Other checks read and update this flag too.
 			allowed.Store(err == nil)
 		}
 

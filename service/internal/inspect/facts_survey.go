@@ -17,9 +17,10 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps has an entry for each internal topic whose coordinators can't be tested, for example because coordsvc lacks a
-	// permission. A test that was sent but timed out is recorded in the topic's Responses. It causes a gap only for a share
-	// coordinator, which may be silent even though it is healthy.
+	// Gaps names internal topics whose coordinators can't be tested, for example because a permission is missing. If a
+	// topic's keys were counted, such a gap may be in Count.Gaps instead. A silent share coordinator also causes a gap,
+	// because even a healthy one can be silent. For other coordinators, silence causes no gap here, and is recorded in the
+	// topic's Responses.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.

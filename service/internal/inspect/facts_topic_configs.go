@@ -216,10 +216,10 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted checks whether the topics marked as deleted are really gone, and updates the map. A broker reports
-// "unknown topic" both for a deleted topic and for one that it hasn't heard of yet. The broker that provided the snapshot
-// s did know these topics, so confirmDeleted asks it for their configs. If it also reports "unknown topic", the topic has
-// been deleted.
+// confirmDeleted checks whether the topics marked as deleted are really gone, and updates the map. Suppose that broker 1
+// listed "orders" in the [snapshot], but broker 2 called it an "unknown topic" later. Perhaps broker 2 just hasn't heard
+// of the topic yet. So confirmDeleted asks broker 1 for the configs. The topic counts as deleted only if broker 1 answers
+// "unknown topic" too.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

@@ -47,9 +47,10 @@ type Cause struct {
 	// Failed means that something went wrong during the check, such as a timeout or a broken connection. Trying again may
 	// then help, unless [Cause.Final] is set.
 	Failed bool
-	// Overdue means that a request may be stuck inside a broker (see [pool.OverdueError]). A longer timeout is then unlikely
-	// to help. The other two fields apply only to an overdue request. ZooKeeper means that a ZooKeeper outage is the likely
-	// cause. Final means that retrying later won't help either.
+	// These three flags describe a request that may be stuck inside a broker (see [pool.OverdueError]):
+	//   - "Overdue" is set for every such request. A longer timeout is unlikely to help.
+	//   - "ZooKeeper" is also set if a ZooKeeper outage is the likely cause.
+	//   - "Final" is also set if retrying later won't help either.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -33,17 +33,19 @@
 //  2. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go.
 //  3. Choose whom to ask. For a fact about the cluster, use askAny with f.sources(), so that an up-to-date broker
 //     answers. Use askNode for one broker, and [each] for many brokers.
-//  4. Send the request from [Inspector.Complete]. The command ok-to-stop calls it with the brokers that would stop.
-//     The commands is-whole and partitions call it with all running brokers.
-//  5. Start the request on Complete's WaitGroup (survey.Go), so that it runs in parallel with the other requests. Pass
-//     on the context, which carries the call's deadline and counts the response against the memory limit.
+//  4. Send the request from [Inspector.Complete]. The command ok-to-stop calls Complete with the brokers that would
+//     stop. The commands is-whole and partitions call it with all running brokers.
+//  5. Start the request with survey.Go, so that it runs in parallel with Complete's other requests. Pass on the
+//     context, which carries the call's deadline and counts the response against the memory limit.
 //  6. Store the result in [Facts].
-//  7. By default, a failed request should rule out a SAFE verdict. So append a [Gap] to f.Gaps once survey.Wait has
-//     returned. Give the gap the cause failed(err) and the kind GapCluster. If you need a new kind, add it to gap.go
-//     and describe it at Gap.kind in the .proto.
-//  8. There are three exceptions to step 7. If every broker gets the request, pass each failure to [View.noteUnread].
-//     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen. If the failure
-//     needs no report at all, discard it with [orZero].
+//  7. Decide what a failed request means. Take the first choice that fits, or else go on to step 8.
+//     If nobody needs to know, discard the failure with [orZero].
+//     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen.
+//     If every broker gets the request, pass each failure to [View.noteUnread]. Package verdict then decides whether
+//     that broker's failure rules out SAFE.
+//  8. Any other failure must rule out a SAFE verdict. Append a [Gap] to f.Gaps once survey.Wait has returned. Set its
+//     Cause to failed(err), and its Kind to GapCluster. If you need a new kind, add it to gap.go and describe it at
+//     Gap.kind in the .proto.
 //  9. Judge the fact with a rule in package verdict.
 package inspect
 

@@ -33,9 +33,9 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether keys may be missing from the list, for example because a request timed out, or because the
-// broker is still loading or is too old to list them. It is false if coordsvc merely lacks an ACL, or got an empty list
-// and can't tell whether the broker has finished starting.
+// isCutShort reports whether the broker failed to return its whole list. For example, it timed out, is still loading, or
+// is too old to list keys. Two other values of k.Incomplete don't count as such a failure. One is a missing ACL. The other
+// is an empty list from a broker that may still be starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -127,9 +127,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing decides whether the broker's list of keys can be trusted. If keys may be missing, for example because a
-// partition is still loading, it sets k.Incomplete. The result is true if asking the broker again wouldn't help. Call
-// [Inspector.askLeader] first, and pass on the Cause from that call.
+// checkServing records in k.Incomplete why the broker's list may lack keys. It returns true if there is a problem that
+// asking this broker again wouldn't solve. The result is false if all is well, or while a partition is still loading. Call
+// [Inspector.askLeader] first, and pass the [Cause] that it returns as "why".
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.partitionsWithResponse(k.Node, partitions.HasLeft)
 	refused := topic.partitionsWithResponse(k.Node, partitions.Refuses)

@@ -65,9 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// servesMadeUpKey reports whether a leader has answered a request about a made-up key without an error.
-	// Pass only the brokers in nodes. Other goroutines may still be writing the other brokers' responses, so
-	// reading those would be a data race.
+	// i.Keys has just tested the brokers in "nodes" by asking about keys that no client uses. servesMadeUpKey reports
+	// whether a broker answered for one such key without an error. Call it only for those brokers, to avoid a data race.
+	// Other goroutines may still be writing the other brokers' responses.
 	servesMadeUpKey := func(node int32) bool { return topic.partitionsWithResponse(node, partitions.Serves) != nil }
 
 	// ACLs can hide keys from the count, and HiddenKeys checks for that. For transactional ids, we may already know the
@@ -105,7 +105,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		// we can tell the user.
 		elsewhere := 0
 		for i := range of.List {
-			// Ignore a key whose partition has no leader, because [Topic.Leaderless] reports that partition to the user.
+			// If this broker leads the key's partition, count the key. If nobody does, skip the key, because [Topic.Leaderless]
+			// reports that partition.
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
 			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless {
@@ -130,8 +131,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] that tells the user which partitions have no leader, because Kafka can't list their keys. The
-// callback selects the partitions to check. The result is always nil for a key type that is not [Listable].
+// Leaderless returns a [Gap] that names the partitions without a leader. Kafka can't list the keys of such partitions, so
+// the user needs a warning. Only partitions for which "chosen" returns true are considered. The result is nil for a key
+// type that is not [Listable].
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -261,8 +261,8 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	}
 	unserved := slices.Concat(t.partitionsWithResponse(node, partitions.Refuses), t.partitionsWithResponse(node, partitions.Loads))
 
-	// If a partition's leader has never changed, the partition started out empty, so it had no data that could fail to
-	// load. After a leader change, an unserved partition may be a real failure.
+	// A partition that still has its first leader had no old data to load. If it is unserved, it is probably still being
+	// created. After a leader change, loading may really have failed.
 	leaderHasChanged := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, leaderHasChanged) {
 		return Cause{}
@@ -301,9 +301,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out whether a broker has stopped leading the partitions in indexes. Call it after the broker has
-// refused a made-up key for each partition, and has named another coordinator. That has two possible causes. Either the
-// leadership has moved, or the broker hashes keys with an old partition count.
+// checkLeadership finds out whether a broker has stopped leading the partitions in indexes. Suppose that we test broker 2
+// with a key that hashes to partition 7. Broker 2 refuses the key, and names another coordinator. Perhaps it no longer
+// leads partition 7. Or perhaps the topic has grown, and broker 2 still hashes with the old partition count.
 //
 // checkLeadership requests Metadata from that same broker. Each partition that the broker no longer leads is marked as
 // [partitions.HasLeft] in t.Responses.
@@ -377,8 +377,8 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key must name a group and some topic partition, and Kafka logs an error if that partition doesn't exist. So
-// madeUpKey borrows a partition of the internal topic t, which is known to exist.
+// A share key consists of a group and a partition that the group reads. Kafka logs an error if that partition doesn't
+// exist. The internal topic t is known to exist, so the made-up group pretends to read it.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return scatteredKey(uint32(n))

@@ -67,7 +67,7 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 		req.Partitions = append(req.Partitions, shares[n].Partition)
 	}
 
-	// A request that times out here leaves no broker thread blocked, because the broker waits for commits asynchronously.
+	// Giving up early is safe. The coordinator may be waiting for its writes to commit, but that ties up no broker thread.
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 

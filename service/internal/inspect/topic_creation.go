@@ -31,8 +31,8 @@ func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
-		// First send a trial lookup. If the trial doesn't hang, the remaining lookups are safe too. We could instead check in
-		// Metadata that the internal topic exists, but that response can be megabytes long.
+		// Lookups can hang if the broker must first create the internal topic. Try one lookup: if it doesn't hang, the others
+		// won't either. Checking in Metadata that the topic exists would also work, but can cost megabytes.
 		harmless, err := i.lookUpTrialKey(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
@@ -57,9 +57,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup follows up on a FindCoordinator request that got no response. The broker may be blocked on ZooKeeper
-// while it creates the internal topic. So the pool holds back all other requests that need ZooKeeper. If the topic now
-// exists, the response was probably just lost. checkLostLookup then lets the pool send those requests.
+// checkLostLookup checks whether the pool may resume requests that need ZooKeeper. Suppose that broker 2 never answered a
+// FindCoordinator request. The pool has paused those requests, in case broker 2 is stuck creating the internal topic in
+// ZooKeeper. If broker 2 now lists the topic, its response was probably just lost. checkLostLookup then ends the pause.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -80,9 +80,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey sends a trial lookup, normally for keys[0] alone, to see whether lookups hang. They can hang while a
-// broker waits for ZooKeeper to create the internal topic. No trial is sent if a lookup can't cause that wait (see
-// [Inspector.MayCreateTopic]).
+// lookUpTrialKey tests whether lookups hang. Suppose that the internal topic is missing and ZooKeeper is down. A lookup
+// then hangs while the broker tries to create the topic. So if [Inspector.MayCreateTopic] is true, lookUpTrialKey tries
+// keys[0] first. If ACLs deny that key, it tries all keys.
 //
 // A true result means that there is no sign that lookups hang, so the caller may look up all its keys. The error matters
 // only with a false result, and gives the reason. lookUpTrialKey uses at most half of the time that is left in ctx.

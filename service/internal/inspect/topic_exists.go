@@ -149,8 +149,9 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing updates the topics in the state [Missing] with the results of checkMissing. If a broker serves a topic's
-// keys, the topic becomes [Unlisted]. If the check failed, the topic becomes [Hidden]. Otherwise it stays Missing.
+// correctMissing applies the results of checkMissing. Suppose that Metadata lacks __transaction_state, so its state is
+// [Missing]. If a broker coordinates transactions anyway, the topic exists, and becomes [Unlisted]. If our requests
+// failed, we can't tell whether it exists, so it becomes [Hidden].
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -227,9 +228,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// The caller can stop waiting for the other brokers in two cases. With anyKeyServed, a broker coordinates a key, so
-		// the topic exists. With listIsFinal, a broker listed no keys, or doesn't support or allow listing. We accept that as
-		// finding no sign of the topic.
+		// Tell the caller as soon as we have an answer, so that it can stop waiting for slower brokers. If a broker
+		// coordinates a key, the topic exists. We also settle for one broker's empty list, or its refusal to list keys. That
+		// is no proof, but we then assume that the topic is missing.
 		if anyKeyServed.Load() || listIsFinal.Load() {
 			onConclusive()
 		}

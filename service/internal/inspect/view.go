@@ -257,12 +257,13 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	// Before Metadata v10, a topic that doesn't exist looks the same as one that ACLs hide.
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
 
-	// From v8 on, Metadata shows coordsvc's permissions. DescribeAcls is then needed only to tell a missing
-	// topic from a hidden one.
+	// Skip DescribeAcls on Redpanda. Also skip it if Metadata shows coordsvc's permissions (v8 and later), and leaves no
+	// topic's existence in doubt.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
 
+	// DescribeAcls reveals whether the cluster has an authorizer. Without one, no topic can be hidden.
 	var acls kafkawire.DescribeACLsResponse
 	err := lease.Do(ctx, new(kafkawire.DescribeACLsRequest), &acls)
 	if pool.KindOf(err) == pool.Unsupported {
@@ -343,8 +344,9 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. If the view
-// belongs to a [Watch], it omits a topic whose configs Kafka has recently denied or left out.
+// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. A [Watch] polls
+// repeatedly, so it marks topics whose configs Kafka has recently withheld. Those topics are skipped, because Kafka logs
+// each denial.
 func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -357,9 +359,9 @@ func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// The deadline of ctx must be that of the API call, so don't pass a context that several calls share.
-// DescribeConfigs hangs during a ZooKeeper outage, and [describeInTime] uses the deadline to give up while
-// the call can still report the outage.
+// Suppose that our client allows 10 seconds, and a ZooKeeper outage makes DescribeConfigs hang. [describeInTime] gives up
+// after 5 seconds, which leaves time to report the outage. It takes the deadline from ctx, so pass that client's own
+// context, not one that several calls share.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()

@@ -81,9 +81,9 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified guards against a wrong advertised address, which sends our requests to another broker. The pool
-// verifies an address by asking the broker there for its id. If an address is still unverified, distrustUnidentified
-// discards the rejections that came from it.
+// distrustUnidentified keeps a wrong advertised address from making healthy partitions look broken. Such an address leads
+// to another broker, which answers that it isn't the coordinator. The pool verifies an address by asking the broker there
+// for its id. distrustUnidentified discards "not the coordinator" answers from unverified addresses.
 //
 // If asking a broker for its id fails, the pool pauses this verification (see [pool.Cluster.IDsPaused]). During the pause,
 // the pool can use a wrong address without noticing. At other times, distrustUnidentified does nothing.
@@ -94,9 +94,9 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// The pool has not confirmed that this node's address leads to the right broker. If the pool has confirmed other
-		// addresses, that is enough to doubt this one. But on some Kafka-compatible systems, no address can be confirmed.
-		// There we need more evidence: a rejection for a partition that the node leads.
+		// Suppose that the pool has verified the addresses of brokers 1 and 2, but not 3. Verification evidently works here,
+		// so doubt broker 3's address. On some Kafka-compatible systems, no address can be verified at all. There, doubt it
+		// only if our request about one of broker 3's own partitions was refused.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -139,9 +139,9 @@ func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to the wrong broker. Pass the keys that were listed at that
-// address. A broker lists only its own keys, so their coordinator is the broker that really responded (see
-// [pool.Lease.Identify]). The result is nil if the address is right or the check is inconclusive.
+// findAddressProblem checks whether the node's address leads to the wrong broker. Suppose that broker 2's address returned
+// the given list, but a lookup says that broker 1 coordinates those keys. Brokers list only their own keys, so the address
+// leads to broker 1 (see [pool.Lease.Identify]). The result is nil if the address is right or the check is inconclusive.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -153,9 +153,9 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A wrong address causes no error by itself, because another broker simply returns its own keys. So check the address
-	// even if the listing went well. The other broker also tends to reject requests for the partitions of keys.Node. That
-	// sets Incomplete.unserved, so check the address in that case too.
+	// Suppose that broker 2's address really leads to broker 1. Listing the keys succeeds, but returns those of broker 1. If
+	// we also ask about broker 2's partitions, broker 1 refuses them, which sets Incomplete.unserved. So check the address
+	// if the list has no known problem, or only that one.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -193,9 +193,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists handles two advertised addresses that lead to the same broker. Two brokers then seem to have
-// identical lists of keys. dropDuplicateLists empties one list and marks it as incomplete. Unlike [Inspector.checkList],
-// it needs no permission to describe the keys.
+// dropDuplicateLists keeps keys from being listed twice. Suppose that the advertised addresses of brokers 1 and 2 both
+// lead to broker 1. We then get the same list twice, so dropDuplicateLists empties one copy and marks it as incomplete.
+// This works even without permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List
@@ -203,8 +203,8 @@ func (t *Topic) dropDuplicateLists(all []Keys) {
 			continue
 		}
 
-		// If two brokers seem to have returned the same keys, one list is a duplicate. The keys probably belong to the leader
-		// of the first key's partition, so never discard that broker's list.
+		// Suppose that brokers 1 and 2 seem to have returned the same keys. The first key hashes to a partition that broker 1
+		// leads. Then the keys are probably broker 1's, so keep its list and discard the copy.
 		leader := kafkawire.NoNode
 		if p := t.Of(list[0].ID); p != nil {
 			leader = p.Leader

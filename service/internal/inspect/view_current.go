@@ -15,9 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// readView fetches the view, unless the first Metadata response already gave an up-to-date one. Nil means
-	// [Inspector.bareView]. To keep the view fresh, readView must not reuse a Metadata request that was sent earlier
-	// than notBefore.
+	// readView is an optional function that fetches the view. The default is [Inspector.bareView]. Neither runs if the
+	// call's first Metadata response has already provided an up-to-date view. To keep the view fresh, readView must not
+	// reuse a Metadata request sent before notBefore.
 	readView func(ctx context.Context, roll *rollCall, notBefore time.Time) (*View, error)
 	// addFacts runs after the view has been read, and adds more facts to it. It runs in parallel with the request for
 	// the quorum, and runs again if currentView has to read the view a second time.
@@ -139,9 +139,10 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
-// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. The caller must call
-// [Inspector.Complete] for that. Complete sends those requests along with its others, which saves round trips.
+// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the
+// same cluster. Suppose that Metadata lacks __transaction_state. completeForVerdict doesn't ask the brokers
+// whether the topic is really missing. The caller must run [Inspector.Complete], which saves round trips by
+// asking this together with its other questions.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 

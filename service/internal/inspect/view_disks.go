@@ -45,8 +45,9 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	// Blame the disk only if the broker's own Metadata agrees that one of its replicas is offline.
 	confirmed := each(suspects, func(node int32) bool {
-		// If the broker doesn't respond, the disk failure stays unconfirmed, and we assume a restart. That guess may be wrong,
-		// but it can't make the cluster look healthy. The replicas of a restarting broker count as offline too.
+		// Suppose that broker 2 has a failed disk, but doesn't respond. Without its confirmation, we wrongly
+		// assume that it is restarting. The cluster still doesn't look healthy, because the replicas of a
+		// restarting broker count as offline too.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

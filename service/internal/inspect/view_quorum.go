@@ -130,8 +130,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// roll.sources lists the up-to-date brokers. Start with the second one, because the call is already reading Metadata
 	// from the first, and another request there would need another connection.
 	sources := rotate(roll.sources, 1)
-	// The cluster may be in the middle of a migration from ZooKeeper to KRaft. [Quorum.checkMigration] can't test the quorum
-	// through the broker that Metadata names as the controller, so ask that broker last.
+	// With ZooKeeper, ask the controller last, because only another broker's response can reveal a migration to KRaft.
+	// [Quorum.checkMigration] asks for the reassignments, which the controller lists with or without a migration. Other
+	// brokers list them only by forwarding the request to a quorum.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -178,9 +179,10 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum marks a skipped check of the controller quorum as failed if some broker supports DescribeQuorum. The check
-// can be skipped during a migration to KRaft, when coordsvc asks a broker that doesn't support the API yet. Call
-// requireQuorum after gathering the other facts, so that the pool has had time to connect to the brokers.
+// requireQuorum catches a controller quorum that we have overlooked. Suppose that, during a migration to KRaft, broker 2
+// supports DescribeQuorum but broker 1 doesn't yet. We asked broker 1, and so skipped the quorum check. Broker 2 shows
+// that a quorum exists, so requireQuorum marks the check as failed. Call it after gathering the other facts, so that the
+// pool has had time to connect.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 
@@ -201,9 +203,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered. API calls share these
-// requests. So a call may first wait for another call's request to time out, and then send its own. If the second request
-// follows within minSilence, the two count as one long wait.
+// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, across all API calls.
+// Suppose that a request times out after 5 seconds. Within minSilence of the timeout, another call sends a new request.
+// The quorumWait then counts on from those 5 seconds, instead of starting at zero.
 type quorumWait struct {
 	mu       sync.Mutex
 	inFlight int
@@ -269,8 +271,8 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether coordsvc is not waiting for the controller quorum. A request that is sent while w is idle
-// begins a new wait, and resets w.waitStart. The caller holds w.mu.
+// isIdle reports whether w has stopped measuring the controller quorum's silence. The measurement runs while a request is
+// in flight, and briefly after a timeout. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
 	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w
 	// stays busy for minSilence after a timeout. After any other result, w.waitStart equals w.lastRequestEnd.

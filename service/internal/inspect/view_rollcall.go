@@ -62,8 +62,9 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Record right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. That
-		// check is needed only with ZooKeeper, and can make a lookup wait for a connection twice.
+		// Record right away that the cluster uses KRaft, so that concurrent lookups can skip
+		// [Inspector.CheckCreation]. Only ZooKeeper clusters need that check. It costs time, because it waits
+		// for a connection before the lookup waits for its own.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -163,11 +164,12 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Right after startup, coordsvc must connect to most brokers before it can ask them. The call's first request and the
-	// last successful dial show how long that can take. So allow slowFactor times the longer of these two durations, and at
-	// least r.minWait. A near deadline shortens the wait.
+	// The timeout must leave time to connect, because coordsvc has few connections right after startup. To estimate that
+	// time, compare the durations of the call's first request and the last successful dial. Allow slowFactor times the
+	// longer duration, and at least r.minWait.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
+	// If the call's deadline is near, the timeout may be even shorter than r.minWait.
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}
@@ -207,8 +209,8 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// Every entry of "nodes" is also in r.first.nodes. So if this broker returned exactly r.first.nodes, it lists them
-		// all, and there is nothing to remove.
+		// The nodes to check all come from r.first.nodes. So only a reply that differs from that list can be
+		// missing one of them.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
