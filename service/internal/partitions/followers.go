@@ -31,9 +31,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice looks for a leader that may be the reason why the given brokers lag. For example, brokers 2 and 3 may lag only
-// behind broker 1. Advice then returns a hint to check that they can connect to broker 1. Without such a suspect, it
-// returns "". The hint begins with a space, so that it can be appended to other advice.
+// Advice returns a hint about a leader that may be causing the given brokers to lag. It returns "" if there is none.
+// Suppose that brokers 2 and 3 are out of sync, and broker 1 leads all the affected partitions. The hint then says to
+// check that they can connect to broker 1.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {
@@ -45,6 +45,7 @@ func (l LostLeaders) Advice(lagging []int32) string {
 		}
 
 		leader := english.Brokers(lost)
+		// Begin with a space, so that the hint can be appended to other advice.
 		return " " + english.Capitalized(english.Brokers(alike)) + " lag only in partitions that " + leader + " leads. " +
 			"If they don't catch up, check that they can connect to " + leader + "."
 	}

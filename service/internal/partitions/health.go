@@ -93,9 +93,9 @@ func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
-// onFailedDisks returns the replicas that are offline although their brokers are running. If the partition
-// has a leader, replicas in the ISR don't count, because a ZooKeeper cluster can keep listing a replica as
-// offline after its broker has come back.
+// onFailedDisks returns the replicas that are offline although their brokers are running. Suppose that broker 2 restarts
+// and rejoins the ISR. A ZooKeeper cluster may still list its replica as offline. So if the partition has a leader,
+// onFailedDisks trusts the ISR and leaves that replica out.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)

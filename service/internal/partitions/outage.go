@@ -28,9 +28,9 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts holds the advice for each remedy, worded for one broker and for several. The first three entries are only
-// the second half of the advice. For these, [Outage.repairs] first tells the operator to start the broker. The result
-// reads like "Start broker 2. If broker 2 is already running, check its log" and so on.
+// remedyTexts holds the advice for each remedy, worded for one broker and for several. Suppose that broker 2 is down, and
+// its remedy is StartOrAwait. [Outage.repairs] first writes "Start broker 2" itself. It then adds the text from this
+// table: "If broker 2 is already running" and so on.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -74,8 +74,8 @@ type Outage struct {
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
-	// Silent includes even the brokers named in --ignore-broker. Kafka still lists these unresponsive brokers, so their
-	// partitions may be stuck waiting for them.
+	// Suppose that broker 2 doesn't respond, but Kafka still lists it. Its partitions may be stuck waiting for it. So report
+	// it as silent, even if --ignore-broker names it.
 	return Outage{
 		Down:        e.In(BrokerDown).Without(ignored),
 		Silent:      e.In(BrokerSilent),
@@ -110,9 +110,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] also deals with stopped controllers and with brokers that are cut off from the
-// controllers. If so, callers need not repeat that advice. Advice includes those repairs when it has to put them before
-// the restart of an unresponsive broker.
+// CoversAll reports whether [Outage.Advice] already mentions any stopped controllers and any brokers cut off from the
+// controllers. If so, callers need not mention them again. The text mentions these nodes when an unresponsive broker may
+// need a restart, because they must come back first.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. No broker can start without the

@@ -85,9 +85,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener, which is what p.Hidden
-		// records. But Kafka 2.0 to 2.6 also returns this error for a dead leader. Metadata v10 or later rules out those
-		// releases. With older Metadata, we also require an in-sync replica that is online and could be the leader.
+		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. But Kafka 2.0 to 2.6 also
+		// returns this error for a dead leader. So set p.Hidden only if something else suggests a live leader. One such sign
+		// is Metadata v10 or later, which those releases lack. Another is an in-sync replica that is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
