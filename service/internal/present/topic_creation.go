@@ -17,9 +17,9 @@ func CannotCreate(e *inspect.Explanation) string {
 
 // creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
-	// coordsvc sets NoOffsetsTopic while __consumer_offsets seems to be missing. But some Kafka-compatible
-	// servers don't list that topic, and serve groups anyway. If coordsvc discovers this later, it changes the
-	// topic's state. So check the state too.
+	// Suppose that a Kafka-compatible server serves groups, but doesn't list __consumer_offsets. At first coordsvc thinks
+	// that the topic is missing, and sets s.NoOffsetsTopic. Later it sees that groups work, and corrects only Topic.State. A
+	// warning would then be wrong, so check both fields.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
