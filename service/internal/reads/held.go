@@ -35,8 +35,8 @@ type (
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &callMemory{Account: Account{memory: m}, held: map[any]resultRef{}}
 
-	// The call's Kafka requests give way to coordinator lookups, which are more urgent. c.cancel lets [callMemory.refuse]
-	// abort the call if a response that the call needs would exceed the memory limit.
+	// Coordinator lookups are more urgent than this call, so the call gets lower priority for connections (see
+	// [pool.Yielding]). The context is also cancelable, so that [callMemory.refuse] can abort the call when memory runs out.
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
@@ -64,9 +64,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold records that an API call is using the result of a shared read. The key says what was read. The result stays in
-// memory until the call ends, or holds another result under the same key. If c is nil or has ended, hold returns false,
-// and the caller must release the result with u.release.
+// hold keeps the result of a shared read in memory until the API call ends. The argument "key" identifies the read. A
+// later result of the same read replaces the earlier one. If c is nil or has ended, hold keeps nothing and returns false.
+// The caller must then call u.release itself.
 func (c *callMemory) hold(key any, u resultRef) bool {
 	if c == nil {
 		return false
@@ -99,8 +99,9 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse fails the whole API call after one of its requests for memory was denied. It cancels the call's context, and
-// records a MemoryError for the call to report. It does nothing if ctx comes from [Optional], or has been canceled.
+// refuse aborts an API call that has run out of memory. Suppose that a Kafka response doesn't fit within the limit. refuse
+// then cancels the call, and records a MemoryError for the call to report. If the read was [Optional] or already canceled,
+// refuse does nothing.
 func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
@@ -125,9 +126,9 @@ func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	// retry, so the estimate must not be too high. Start with the size of the allocation that just failed.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 
-	// If no other call holds memory, a retry would go the same way. It would need what this call holds now, plus the failed
-	// allocation. If other calls hold memory too, a retry might read in a different order and hold less at once. In that
-	// case, leave Need as it is.
+	// Suppose that this call holds 90 MiB, and was denied 20 MiB more. If no other call holds memory, a retry would fail the
+	// same way. So report a need of 110 MiB. Otherwise report only 20 MiB, because a retry might read in a different order
+	// and hold less at once.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -14,9 +14,9 @@ import (
 // normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which keeps urgent calls such as ok-to-stop from waiting behind list calls (see [ForList]).
-	// List calls that are stuck on a hung broker keep their large results, and at maxLargeResults no new read can start.
-	// bypass has its own quota of large results.
+	// bypass is a second Shared, for urgent calls such as ok-to-stop. A Shared starts no new read of an ID while
+	// maxLargeResults large results for that ID are in use. List calls (see [ForList]) can use up that allowance while they
+	// wait for a hung broker. So bypass gives urgent calls an allowance of their own.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -90,9 +90,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call, that is, ListKeys or ListPartitions. A [Shared] allows only a few large
-// copies of the same data, and further reads must wait. A list call can hold its copy for a long time. While it does,
-// [Shared.Get] sends unmarked calls, such as ok-to-stop, to a separate queue (Shared.bypass).
+// ForList marks ctx as belonging to ListKeys or ListPartitions, so that these list calls don't delay other calls. A
+// [Shared] allows only a few large copies of the same data, and further reads must wait. A list call can hold its copy for
+// a long time. While it does, [Shared.Get] serves other kinds of calls for that data from a separate queue.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
@@ -140,8 +140,9 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// The read itself may have had to wait, for example for memory, and w is its longest such wait. If w covers at least
-	// half of this call's waiting time, report w as the cause. Otherwise report only that the call waited for a shared read.
+	// Suppose that this call waited 4 seconds for the shared read. If the read spent 3 seconds waiting for memory, report
+	// memory as the cause of the delay. If its longest holdup (w) explains less than half of the delay, blame the shared
+	// read itself.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
