@@ -46,8 +46,8 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 		return r.steps
 	}
 
-	// Advice can have two parts, as in "Raise the replication factor, or add --ignore-topic to accept the risk". Drop the
-	// second part if the report also advises stopping fewer nodes.
+	// Suppose that the report already says "Stop fewer brokers at the same time". An operator who added --ignore-topic
+	// instead would accept more damage than necessary. So give the remedy without suggesting any flag.
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
 		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
@@ -118,8 +118,9 @@ func (t *tally) choiceForObstacle() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// t.obstacle is the worst problem among the topics. For example, one topic may have a single replica while another has
-	// two. Saying "2 topics have only one replica" would then be wrong, so use a more general message.
+	// Suppose that one topic has a single replica, and another has two but needs three. Both are counted, but
+	// t.obstacle records only the worse problem, oneReplica. "2 topics have only one replica" would be wrong,
+	// so use a more general message.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

@@ -62,8 +62,8 @@ func (r *Report) IsOutage() bool {
 	return r.facts.Evidence.Frozen || r.damage.fails() || r.unserved != nil
 }
 
-// stuckPartitions counts the partitions in which a broker has failed, but Kafka still shows it as the leader or as an
-// in-sync follower.
+// stuckPartitions counts the partitions that are waiting for a failed broker. For example, broker 2 has crashed, but
+// Metadata still shows it as a partition's leader or in-sync follower.
 type stuckPartitions struct {
 	byLeader, byFollower tally
 }

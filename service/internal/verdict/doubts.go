@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A doubt is a fact that matters to the verdict, but that coordsvc could not check. For example, ACLs may hide a topic. If
-// a doubt doesn't decide the verdict, the verdict's message lists the fact as not checked.
+// A doubt is a relevant fact that coordsvc could not check, such as a topic that ACLs hide. A serious doubt can make the
+// verdict Unknown. A lesser doubt is only listed in the message as not checked.
 type doubt struct {
 	inspect.Gap
 

@@ -63,9 +63,9 @@ func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable records the ignored brokers that the advice of is-whole must still tell the operator to start. For
-// example, a leaderless partition has replicas on brokers 1 and 2, and only broker 1 was in sync. Broker 1 must then come
-// back, despite --ignore-broker 1.
+// noteIndispensable records the ignored brokers that are still needed. Suppose that a leaderless partition has replicas on
+// brokers 1 and 2, and only broker 1 was in sync. The partition needs broker 1 to get a leader. So is-whole must advise
+// starting broker 1, despite --ignore-broker 1.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())

@@ -123,8 +123,8 @@ func matchStar(candidateSets []nameSet) {
 func matchChar(candidateSets, namesWithChar []nameSet) bool {
 	var remaining nameSet
 
-	// For each n, namesWithChar[n] holds the names that have the right character in the right place if the stars have
-	// consumed n characters. For example, with the pattern "a*c" and n = 2, "c" must be a name's fourth character.
+	// Suppose that we are at the "c" of "a*c". If the star stands for two characters (n = 2), "c" must be a name's fourth
+	// character. namesWithChar[2] holds exactly those names, so remove all others from candidateSets[2].
 	for n, names := range namesWithChar[:len(candidateSets)] {
 		candidateSets[n] &= names
 		remaining |= candidateSets[n]

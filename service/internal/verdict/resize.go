@@ -62,8 +62,8 @@ func hasFixableCause(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns a [doubt] for each internal topic whose partition count could not be checked because of a failed
-// request or a missing ACL. Only a failed request makes the verdict Unknown.
+// resizeDoubts returns a [doubt] for each internal topic that coordsvc could not check for a changed partition count. If a
+// request failed, the doubt makes the verdict Unknown. If an ACL is missing, the doubt is only mentioned in the message.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), hasFixableCause) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

@@ -222,7 +222,8 @@ func (r *Report) nextStep(lead Reason) string {
 		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
-	// The problem in the headline will go away by itself. Switch to the first problem that the operator has to fix.
+	// Waiting will solve the main problem, but not all the others. Give advice about the first problem that needs the
+	// operator's action.
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}

@@ -6,8 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on the gaps (facts that coordsvc could not check) that a client need not show
-// separately, because [Summary.Action] already tells the user what to do about them.
+// markGapsInSummary keeps clients from showing the same advice twice. A gap is a fact that coordsvc could
+// not check. If [Summary.Action] comes from a reason that covers a gap (see Reason.covers),
+// markGapsInSummary sets the gap's InSummary field.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {
