@@ -18,8 +18,8 @@ func goList(t *testing.T, args ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
 }
 
-// The check includes the imports of the client's tests, because go mod tidy adds their modules to the go.sum of every
-// program that uses the client.
+// Suppose that the client's tests import testify. Then "go mod tidy" adds testify to the go.sum of every program that uses
+// the client. So this test checks test imports too.
 func TestGoClientDependsOnlyOnGRPCAndProtobuf(t *testing.T) {
 	const own = "github.com/coordsvc/coordsvc"
 	modules := goList(t, "-deps", "-test", "-f", "{{with .Module}}{{.Path}}{{end}}", "./coordsvcv1")
