@@ -114,8 +114,8 @@ func TestBulkLookupGivesUpAfterSeveralFailedCallsInARow(t *testing.T) {
 		"coordsvc: 3 calls in a row failed; the remaining 65 keys fail without a lookup\n", said.String())
 }
 
-// A bulk lookup retries the keys that timed out, until a call resolves no further key. It doesn't retry if the batch has
-// fewer than 100 keys, or if the user passed --timeout.
+// A bulk lookup sends its keys in batches. It retries the keys that timed out, as long as each retry resolves at least
+// one. Only batches of 100 keys or more get retries. Passing --timeout turns the retries off.
 func TestLargeBulkLookupRetriesTimedOutKeysAsLongAsItMakesProgress(t *testing.T) {
 	for _, c := range []struct {
 		keys   int

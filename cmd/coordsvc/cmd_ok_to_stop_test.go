@@ -21,9 +21,8 @@ func failedCall(t *testing.T, retriable string) error {
 	return s.Err()
 }
 
-// Each letter in the field "script" is the result of one OkToStop call, and the last letter repeats. S, N and W are the
-// verdicts SAFE, NOT_SAFE and WAIT. L is WAIT from a call that takes 2 seconds, and P is WAIT with the reason NOT_SERVED.
-// E is a retriable error, and X is a permanent error.
+// Suppose that a test case has the script "WWS". Then the first two OkToStop calls return WAIT, and all later calls return
+// SAFE. [scriptedResponse] defines the result for each letter.
 func TestOkToStopWithWaitPollsUntilTheAnswerHasBeenSafeLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
@@ -81,14 +80,17 @@ func scriptedResponse(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, er
 	switch step {
 	case 'S':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE}, nil
+	// P is WAIT with the reason NOT_SERVED.
 	case 'P':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, Reasons: []*coordsvcv1.StopReason{{Name: "NOT_SERVED"}}}, nil
 	case 'N':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_NOT_SAFE}, nil
+	// E is a retriable error, and X is a permanent error.
 	case 'E':
 		return nil, failedCall(t, "true")
 	case 'X':
 		return nil, failedCall(t, "false")
+	// L is WAIT from a call that takes 2 seconds.
 	case 'L':
 		time.Sleep(2 * time.Second)
 	}

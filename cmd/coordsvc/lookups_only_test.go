@@ -36,9 +36,9 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// When the service collects metrics, it doesn't ask Kafka whether ACLs are enabled, unless it has already found that they
-// aren't. It just assumes that ACLs may hide topics, and caches this assumption. A later ListBrokers call must check for
-// itself. Otherwise it would suggest an ACL on a cluster that has no authorizer.
+// Suppose that Kafka has no authorizer, and the service's first caller is a metrics scrape. The service then assumes that
+// ACLs may hide topics, without asking Kafka. If ListBrokers trusted this cached assumption, it would suggest a useless
+// ACL. So ListBrokers must ask Kafka whether ACLs are enabled.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)

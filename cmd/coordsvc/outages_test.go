@@ -324,8 +324,9 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf shortens a response to the form that the tests compare (see sceneRow.decision). For ListPartitions, it
-// appends ", serving not seen" if coordsvc could not check whether some leaders serve their partitions.
+// decisionOf shortens a response to a string that tests can compare, such as "NOT_SAFE WRITES_FAIL". A ListPartitions
+// response can admit that coordsvc couldn't check whether some leaders serve their partitions. The string then ends with a
+// note about this gap.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.summarizeResponse(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)

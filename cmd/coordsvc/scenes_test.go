@@ -20,8 +20,9 @@ import (
 // democluster.
 type sceneRow struct {
 	command string
-	// decision is the expected response in short form. Depending on the command, it holds the verdict and the names of its
-	// reasons, or one result per key. If the call fails, it holds the error's reason.
+	// decision is the expected response in short form. For example, "NOT_SAFE WRITES_FAIL" is a verdict and its reason. A
+	// lookup of two keys could give "found INVALID_REQUEST", one result per key. A failed call gives the error's reason,
+	// such as INVALID_ARGUMENT.
 	decision string
 	exit     int
 	// console is a text that the console page must contain. The files in testdata/scenes cover the rest of the wording.
@@ -303,10 +304,11 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether ListPartitions has no verdict to compare with this test case. ListPartitions
-// judges the brokers in Metadata one at a time, so it has no verdict for a whole rack. It also has none for broker 4 of
-// the scene "no-listener", because Metadata doesn't list that broker.
+// hasNoPerBrokerVerdict reports whether to skip comparing this test case's OkToStop verdict with ListPartitions.
+// ListPartitions gives one verdict for each broker that Metadata lists. So it can't judge a whole rack, or a broker that
+// is missing from Metadata.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
+	// Metadata omits broker 4 in the scene "no-listener".
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }
 

@@ -147,8 +147,8 @@ func damage(random *rand.Rand, text string) string {
 var (
 	// fileToken matches a setting name, a path or a value in a file.
 	fileToken = regexp.MustCompile(`[\w./-]+(:1\b)?`)
-	// freeValuePrefix matches the text in front of a free-form value, such as a user name. The test puts no secret in
-	// such a value. coordsvc couldn't recognize a secret there, and so is allowed to print the value.
+	// freeValuePrefix matches text like "username=", which any value can follow. Suppose that the test put a secret there.
+	// coordsvc would take the secret for a user name, and would be allowed to print it. So the test skips such places.
 	freeValuePrefix = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
 )
 

@@ -56,9 +56,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. The test compares runs with and without a fault, and a
-// fault can slow the commands. But coordsvc reports some problems, such as a wrong address, only after a while. So all
-// runs must take the same time. To ensure that, keep this value longer than the commands take.
+// faultDuration is how long [playService] keeps a fault active. Suppose that a fault made one run last longer than the
+// fault-free run. coordsvc reports a wrong address only after a while, so only the longer run might show it. To prevent
+// such differences, every run waits until faultDuration is over. Keep this value longer than the commands take.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -112,9 +112,9 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets randomly chooses a [sweepTarget] for each run of TestSweep. The result maps each chosen target to a slice of
-// random numbers. The slice's length says how many runs the target gets. Its first number is the seed for choosing the
-// target's faults.
+// drawTargets picks a random [sweepTarget] for each run of TestSweep. Suppose that it picks one target three times. The
+// result then maps this target to three random numbers, and TestSweep runs the target three times. Only the first number's
+// value matters: it seeds the choice of faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -231,8 +231,8 @@ func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.
 	}
 }
 
-// The commands must not report WRONG_ADDRESS for a broker that is simply dead. Without a controller quorum, Kafka keeps
-// listing the dead broker, which makes the pool suspect its address.
+// Suppose that a broker dies while the controller quorum is down. Kafka keeps listing the broker, yet connections fail,
+// just as with a misconfigured address. The commands must not report WRONG_ADDRESS in this case.
 func TestDeadBrokerIsNotMistakenForAMisconfiguredAddress(t *testing.T) {
 	t.Parallel()
 
