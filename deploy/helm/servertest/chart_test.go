@@ -490,9 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// This count is logged but not asserted, because a correct drain often has no refused evictions. If two evictions
-		// collide, the API server retries the second one half a second later. By then, the first Pod may have a ready
-		// replacement. The disruption budget then allows the second eviction.
+		// Suppose that kubectl evicts Pods A and B at once. The API server evicts A, and retries B internally half a second
+		// later. If A's replacement is ready by then, the disruption budget allows B's eviction, and kubectl sees no refusal.
+		// So zero is a valid count, and the test only logs it.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
