@@ -144,9 +144,8 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 	return cases
 }
 
-// "helm template" must reject the configs that coordsvc rejects at startup. Helm is too slow to render every config that
-// the test generates, so the test picks one for each error message of coordsvc's config loader. It also tries the values
-// in [choices].
+// "helm template" must reject the configs that coordsvc rejects at startup. Helm is too slow to render all the invalid
+// configs that the test generates. So the test groups them by coordsvc's error message, and renders one config per group.
 func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	service := configLoader(t.TempDir())
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
@@ -164,6 +163,7 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	var accepted []string // accepted[n] is a config in which each setting has its nth valid value from the choices map
 	for _, s := range tableSettings() {
 		n := 0
+		// Also try the handwritten values for this setting.
 		for _, choice := range choices[s.Path] {
 			if settings := with(t, fullSettings, s.Path, choice); service.mistakes(t, settings) != nil {
 				refused[fmt.Sprintf("%s: %q", s.Path, fmt.Sprint(choice))] = settings

@@ -59,8 +59,8 @@ func TestEveryBooleanAndNumericHelmValueHasAnEffect(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// Setting "feature.enabled" can make Helm complain that another value, say "feature.host", is missing. Such an
-				// error should count too. So drop ".enabled" from the path before searching the error message.
+				// Suppose that the test sets "feature.enabled", and Helm complains that "feature.host" is missing. This error
+				// proves that the setting has an effect. So search the error for just "feature".
 				group := strings.TrimSuffix(path, ".enabled")
 				// If Helm fails and mentions the changed value, the chart has noticed the change, so the test passes. Look for
 				// both spellings of the path, because schema errors write "a.b" as "a/b".
@@ -376,8 +376,8 @@ func TestDefaultValuesGiveAHighlyAvailableDeployment(t *testing.T) {
 		// The container needs a memory limit, because coordsvc uses that limit to cap its heap.
 		require.False(t, d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().IsZero())
 		require.Len(t, d.Spec.Template.Spec.TopologySpreadConstraints, 2)
-		// A rollout must wait for the drain delay plus 35 seconds before it stops the next Pod. gRPC clients resolve
-		// names at most every 30 seconds, so they have found the new Pod by then.
+		// A rollout must let gRPC clients find the new Pod before it stops the next one. After the drain delay, clients may
+		// need 30 seconds to query DNS again. The DNS response can be another 5 seconds old.
 		require.Equal(t, time.Duration(d.Spec.MinReadySeconds)*time.Second, settingsOf(t, objects, d).Shutdown.DrainDelay+35*time.Second)
 		require.Equal(t, "0", d.Spec.Strategy.RollingUpdate.MaxUnavailable.String())
 	}
