@@ -14,9 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// filled sets the fields of m, except for "explanation", "warning" and "hint", and returns m. It uses
-// reflection, so it also covers fields that are added later. In a oneof, it sets only the member whose index
-// is "choice" modulo the number of members.
+// filled returns m with test values in all fields except "explanation", "warning" and "hint". It uses reflection, so it
+// also covers fields that are added later. The second argument selects which member of each oneof gets a value.
 func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
@@ -24,6 +23,7 @@ func filled(m protoreflect.Message, choice int) protoreflect.Message {
 		if f.Name() == "explanation" || f.Name() == "warning" || f.Name() == "hint" {
 			continue // with any of these fields set, the codec would use protobuf-go instead of its hand-written encoder
 		}
+		// A oneof can hold only one member, so skip the others.
 		if one := f.ContainingOneof(); one != nil && one.Fields().Get(choice%one.Fields().Len()) != f {
 			continue
 		}
