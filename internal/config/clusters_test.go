@@ -173,8 +173,9 @@ func TestClusterInheritsTheDefaultPasswordOnlyWithTheDefaultUsername(t *testing.
 	require.NotContains(t, err.Error(), "hunter")
 }
 
-// Users can load the output of "coordsvc config -o yaml" as a settings file. A prefix such as PLAINTEXT:// decides whether
-// a named cluster inherits TLS and SASL, so that output must keep a named cluster's prefix.
+// Suppose that cluster "a" uses PLAINTEXT:// addresses to opt out of the shared TLS and SASL settings. A user saves the
+// output of "coordsvc config -o yaml" as a settings file. The output must keep the prefix, or cluster "a" would inherit
+// those settings.
 func TestPrintedConfigKeepsTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})
