@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI is a fake console.API that lets a test write the API's responses as JSON. One JSON object serves for
-// several methods, because each response takes only the fields that its type has.
+// A scriptedAPI is a fake console.API that builds its responses from one JSON object. Suppose that a test's object has the
+// fields "brokers" and "results". Then ListBrokers returns the brokers, and FindCoordinators returns the results.
 type scriptedAPI struct {
 	console.API
 
