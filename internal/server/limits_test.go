@@ -286,7 +286,8 @@ func TestLargeRequestsAreRefusedNearTheMemoryLimitButSmallOnesSucceed(t *testing
 	require.NoError(t, resp.Body.Close())
 	require.Equal(t, http.StatusTooManyRequests, resp.StatusCode)
 
-	// Keys in the URL cost as much memory as keys in a body: an amount per byte plus an amount per key.
+	// Keys in a URL count against the memory limit, like keys in a body. The server charges for each key and
+	// for each byte of the URL.
 	target := "/v1/coordinators?" + strings.Repeat("keys=&", 100)
 	require.Eventually(t, func() bool { return r.memory.used.Load() == taken }, 5*time.Second, time.Millisecond, "refused calls must release their memory")
 	calls.Go(func() {

@@ -25,8 +25,9 @@ func sharesWith(memory int64, clusters bool) *shareLimiter {
 	return newShareLimiter(cfg, newLimiter(cfg))
 }
 
-// inspect reserves requestBytes of memory, and tries to admit an inspection, which is an expensive call such as OkToStop.
-// An admitted call counts toward the limits until the test releases it. On an error, inspect releases everything itself.
+// inspect asks the limiter s to admit an expensive call, such as OkToStop. It first reserves requestBytes of memory for
+// the request. On success, the call counts toward the limiter's limits until the test releases it. On an error, the test
+// has nothing to release.
 func inspect(t *testing.T, s *shareLimiter, cluster string, req any, requestBytes int64, timeout time.Duration) (*inspection, error) {
 	t.Helper()
 	call := &inspection{shares: s, memory: &reservation{of: s.limits.memory}}
