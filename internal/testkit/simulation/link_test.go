@@ -15,11 +15,11 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - 15 dials for each connection that the pool may open, because the pool can open several at once. The backoff (at
-//     least 80, 160, 320 and 640 ms) leaves time for 5 attempts in a second. Each attempt may need 3 dials to negotiate
-//     API versions.
-//   - The dials that replace closed lookup connections. lostConnections is how many were closed in the last second.
-//   - 15 more dials, to replace connections that fail during metadata refreshes and pings.
+//   - Suppose that a connection keeps failing. The backoff (at least 80, 160, 320 and 640 ms) allows at most 5 attempts
+//     in a second. Negotiating API versions can take 3 dials per attempt. So allow 5*3 dials for each connection that
+//     the pool may open in parallel.
+//   - Allow dials to replace the lookup connections that were closed in the last second (lostConnections).
+//   - Allow a flat 15 dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lostConnections int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {

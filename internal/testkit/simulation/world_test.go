@@ -143,9 +143,9 @@ func (w *world) checkBounds() {
 		}
 	}
 	s := w.cluster.Stats()
-	// Some waiters may join the queue even when it is full. This limit allows for two kinds. One is the single metadata
-	// refresh. The other is a caller that was given an unusable connection and must wait again. That can happen for each
-	// connection to each broker.
+	// Suppose that the queue for connections is full, with MaxWaiters callers. The single metadata refresh may still join
+	// it. So may a caller that received an unusable connection and needs another. The formula therefore adds 1 for the
+	// refresh, and 1 for each possible connection to each broker.
 	if most := w.plan.pool.MaxWaiters + 1 + limit*len(w.plan.brokers); s.Waiting > most || s.Waiting < 0 {
 		w.violate("%d wait for a connection; %d may", s.Waiting, most)
 	}
@@ -158,8 +158,8 @@ func (w *world) checkBounds() {
 	}
 }
 
-// maxWaiting is the most waiters that the pool should ever have: one metadata refresh, and two batches for each of the
-// three key types. The second batch holds the keys that the Finder suspects of breaking connections.
+// maxWaiting is how many requests may wait for a pool connection at once. Each of the 3 key types can have 2 batches
+// waiting: ordinary keys, and keys suspected of breaking connections. The metadata refresh adds 1.
 const maxWaiting = 3*2 + 1
 
 // end closes the Finder, the pool and the brokers, and checks for leaks.
