@@ -20,8 +20,8 @@ type describedGroups struct {
 	Groups         []DescribedGroup
 }
 
-// groupsResponse converts m to the response type of the given API, and clears the fields that version v doesn't have. If
-// the API is not DescribeGroups, it also gives every group member an empty assignment.
+// groupsResponse converts m to a response of the given API, and clears the fields that version v doesn't have. For
+// example, DescribeGroups v0 has no throttle time, so ThrottleMillis becomes 0.
 func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	classic := key == APIKeyDescribeGroups
 	if classic && v == 0 {
@@ -29,6 +29,7 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	}
 
 	for i, g := range m.Groups {
+		// Except in DescribeGroups, the decoder returns an Assignment even if the members own nothing. So add an empty one.
 		if !classic && len(g.Members) > 0 {
 			m.Groups[i].Assignment = &GroupAssignment{Members: make([]MemberAssignment, len(g.Members))}
 		}
@@ -79,14 +80,14 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 	})})
 }
 
-// groupsResponseToKmsg converts the response of an API in groupAPIs to kmsg's type. It uses reflection, because kmsg has
-// a separate type for each API. initStruct gives each kmsg group and member its initial values, such as defaults or
-// random ones. The fields that kafkawire also has are then overwritten with the values from m.
+// groupsResponseToKmsg converts m, a response that describes groups, to the matching type of the kmsg library. kmsg's
+// groups and members have more fields than ours. The callback initStruct supplies the values for those extra fields.
 func groupsResponseToKmsg(m Request, initStruct func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
 	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)
 
+	// Use reflection, because kmsg has a separate type for each API. The values from m overwrite those from initStruct.
 	set := func(s reflect.Value, fields map[string]any) {
 		initStruct(s)
 		for name, value := range fields {
@@ -155,8 +156,8 @@ func (g generator) fill(v reflect.Value) {
 	}
 }
 
-// The decoders skip many fields of a described group. TestAgainstKmsg leaves those fields empty, so this test fills
-// them with random values and encodes the response with kmsg.
+// The decoders must skip the fields of a described group that coordsvc doesn't use. Random values in those fields must not
+// change the result. TestAgainstKmsg covers only empty values there.
 func TestDecodeSkipsUnusedFieldsOfDescribedGroups(t *testing.T) {
 	for _, key := range groupAPIs {
 		m := messageNamed(t, messageName(key, "Response"))

@@ -800,9 +800,9 @@ func fuzzAgainstKmsg(f *testing.F, request, response message) {
 	})
 }
 
-// stricterErrors are the errors that kafkawire may return for input that kmsg accepts. kmsg ignores trailing bytes, reads
-// a null array as empty, and has no limit on the length of strings. It also treats a count over 2,147,483,647 as negative,
-// which means null.
+// stricterErrors are the errors that kafkawire may return for input that the more lenient kmsg accepts. For example, kmsg
+// ignores trailing bytes (ErrTrailingBytes), and reads a null array as empty (ErrNull). It also accepts strings of any
+// length (ErrInvalidLength).
 var stricterErrors = []error{ErrTrailingBytes, ErrNull, ErrInvalidLength, ErrInvalidVarint}
 
 // isCountOverflow reports whether err rejects an array because its element count doesn't fit into an int32.
@@ -853,6 +853,7 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 				return
 			}
 		}
+		// kmsg reads an array length over 2,147,483,647 as a negative number, which stands for a null array.
 		if isCountOverflow(err) {
 			return
 		}

@@ -9,10 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each decoder has a fuzz target, which takes a version and a body. The decoder must not panic, or allocate far more than
-// the size of the body. If decoding fails, the message must be empty and the error's offset must be within the body.
-// Otherwise the message must survive being encoded and decoded again. That last check ignores group assignments, and skips
-// messages that Encode rejects as unsupported.
+// Each decoder has a fuzz target, which feeds it an arbitrary version and body. The decoder must not panic, or allocate
+// far more memory than the body's size. [checkMessage] also checks the decoded message or the error.
 //
 // Run the targets with -fuzzminimizetime 200x. Otherwise a short run spends most of its time minimizing inputs.
 
@@ -89,11 +87,13 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 	first := m.new()
 	var err error
 	checkAllocation(t, len(src), func() { err = first.Decode(src, v) })
+	// After a failure, the message must be empty, and the error's offset must be within the body.
 	if err != nil {
 		require.Equal(t, m.new(), first, "a failed Decode must leave the message empty")
 		checkDecodeError(t, err, m.name, v, len(src))
 		return
 	}
+	// A decoded message must survive being encoded and decoded again, apart from its group assignments.
 	encoded, err := withoutAssignments(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
 		return // Decode accepts some invalid requests, so that a test broker can answer them, but Encode rejects them
