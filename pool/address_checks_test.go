@@ -14,11 +14,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver returns an option that makes the pool call lookup in place of DNS, so that a test controls the results and
-// the delays. Dialing "kafka:9092" also waits for lookup, but then connects to 10.0.0.1 whatever the result.
+// withResolver returns an option that replaces the pool's DNS resolver with the given function. A test can then control
+// which IP addresses the pool gets, and how long resolving takes.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
+			// If the pool dials the unresolved name, always connect to 10.0.0.1.
 			if addr == "kafka:9092" {
 				// A real dialer would resolve the host name here, so incur the same delay.
 				lookup(ctx)
@@ -67,8 +68,9 @@ func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 	})
 }
 
-// The first two IP addresses of a host name accept connections, but never respond to ApiVersions, just like Kafka 0.9. The
-// pool must not conclude that the broker at the third address is too old to support ApiVersions.
+// Kafka 0.9 never answers ApiVersions, so a hung broker looks like a very old one. Here, a host name has two
+// hung IP addresses and a healthy one. Despite the silence of the first two, the pool must still negotiate
+// versions with the third.
 func TestPoolNegotiatesAPIVersionsEvenIfSomeIPAddressesOfTheHostHang(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		startHungBroker(t, network, "10.0.0.1")

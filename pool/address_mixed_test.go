@@ -48,8 +48,8 @@ func oneTopic(name string, id byte) []kafkawire.MetadataTopic {
 	return []kafkawire.MetadataTopic{{Name: name, TopicID: [16]byte{id}}}
 }
 
-// Two bootstrap addresses return Metadata responses that have no broker address in common. The cluster ids don't tell the
-// responses apart, because the ids are equal or missing. To decide whether there is one cluster or two, the pool compares
+// Two bootstrap addresses list entirely different broker addresses. They could be two clusters, or two listeners of one
+// cluster. Cluster ids can't settle this here: they are missing, or equal, as in a cloned cluster. So the pool compares
 // the advertised listeners, node ids and topics.
 func TestPoolDetectsWhetherBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	const (

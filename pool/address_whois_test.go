@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// brokersDenyingConfigs starts three brokers that deny DescribeConfigs. The pool then needs another request, such as
-// OffsetFetch, to learn a broker's node id. The function "code" returns the error code for an OffsetFetch response, given
-// the node ids of the responding broker and of the group's coordinator.
+// brokersDenyingConfigs starts three brokers that deny DescribeConfigs, the pool's first choice for learning a broker's
+// node id. The pool can fall back on OffsetFetch, which succeeds only at a group's coordinator. The callback chooses each
+// OffsetFetch error code, from the ids of the responding broker and the group's coordinator.
 func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
 	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)
@@ -92,8 +92,8 @@ func TestPoolDetectsSwappedBrokerAddressesEvenIfDescribeConfigsIsDenied(t *testi
 }
 
 func TestCoordinatorMovesDoNotTriggerFalseAddressWarnings(t *testing.T) {
-	// Simulate groups that have just moved from broker 1 to broker 2. Broker 1 has not noticed yet, and still answers
-	// OffsetFetch for them, so the pool could mistake it for broker 2.
+	// Suppose that a group has just moved from broker 1 to broker 2. Only the coordinator should answer OffsetFetch for the
+	// group, but broker 1 still does. The pool could therefore mistake broker 1 for broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

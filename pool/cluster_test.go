@@ -415,9 +415,7 @@ func TestWaitingForABusyBrokerDoesNotBlockRequestsToOtherBrokers(t *testing.T) {
 	})
 }
 
-// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. It sleeps between lookups,
-// because the pool sometimes occupies the stub's idle connection for a millisecond to check that it is still open. Without
-// the sleep, all lookups could happen during that millisecond, and would go to other brokers.
+// lookupsAt makes the given number of lookups, and returns how many of them the stub broker receives.
 func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int {
 	t.Helper()
 	stub.Forget()
@@ -425,6 +423,8 @@ func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int 
 	for range lookups {
 		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
+		// Spread the lookups over time. The pool sometimes takes a millisecond to check that the stub's idle connection is
+		// open. Lookups during that check go to other brokers.
 		time.Sleep(10 * time.Millisecond)
 	}
 

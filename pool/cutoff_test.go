@@ -43,9 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// The bootstrap address leads to broker 1, but the pool doesn't know which broker is behind it. Broker 3 then stops, and
-// disappears from Metadata. The pool could wrongly suspect that the address leads to broker 3, and that broker 3 has lost
-// the controllers. Fresh Metadata must clear up this suspicion, so that [Cluster.CutOff] reports nothing.
+// Suppose that broker 3 stops and disappears from Metadata, while the bootstrap address keeps responding. For all the pool
+// knows, that address could be broker 3, alive but cut off from the cluster. In fact, the address leads to broker 1. Fresh
+// Metadata from the address must settle this, so that [Cluster.CutOff] reports nothing.
 func TestStoppedBrokerIsNotMistakenForANetworkPartition(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

@@ -123,8 +123,9 @@ func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T
 	})
 }
 
-// The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
-// must tell the user how to get out of that state.
+// Suppose that the response to a ListTransactions request gets lost. The pool assumes that a broker thread
+// is blocked, and refuses to send that broker another ListTransactions. The error must tell the user to
+// restart the service or rerun the command.
 func TestErrorAboutAStuckRequestSaysHowToRecover(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
@@ -209,8 +210,9 @@ func TestZooKeeperOutagePausesBackgroundConfigReads(t *testing.T) {
 	})
 }
 
-// A broker doesn't need ZooKeeper to answer DescribeConfigs with an empty list or an error. So after a ZooKeeper outage,
-// the pool must assume that ZooKeeper is still down until a broker returns a topic's configs.
+// Suppose that ZooKeeper has been down, and a broker now answers DescribeConfigs with an empty list or an error. The
+// broker can do that without contacting ZooKeeper. So the pool must assume that the outage continues until a broker
+// returns a topic's configs.
 func TestPoolAssumesZooKeeperIsDownUntilAConfigReadSucceeds(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
@@ -264,9 +266,9 @@ func TestBackgroundConfigReadsResumeAfterALostConnection(t *testing.T) {
 	})
 }
 
-// The first DescribeConfigs call is stuck in a broker because ZooKeeper is down. The second call is queued behind it, and
-// has already taken a connection from the pool. No other caller can use that connection meanwhile. So the second call must
-// fail within overdueAfter.
+// Suppose that ZooKeeper is down, and DescribeConfigs call A is stuck in a broker. Call B takes a connection from the
+// pool, and then waits for A. A long wait would keep that connection from all other callers. So B must give up within a
+// second (overdueAfter).
 func TestDescribeConfigsFailsQuicklyWhileAnEarlierOneWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)

@@ -311,9 +311,9 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Below, address "a" starts to return a stale broker list, which the pool must ignore. But the pool still has its
-		// first connections to the bootstrap addresses. Pings on those connections fetch the correct list, which could hide a
-		// bug. So wait until the pool has closed them.
+		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on one of those connections
+		// would fetch the correct broker list. If the pool wrongly accepted the stale list below, such a ping could repair the
+		// mistake before the test noticed.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
