@@ -36,8 +36,8 @@ func TestLookupSucceedsIfASlowBrokerRespondsBeforeTheDeadline(t *testing.T) {
 			} {
 				t.Run(fmt.Sprintf("%d of %s, %s", brokers, release, name), func(t *testing.T) {
 					inSimulation(t, brokers, release, service.FinderConfig{}, func(r *rig) {
-						// Simulate slow brokers by delaying the requests that begin with key-0. If the cluster has more than one
-						// broker, delay all multi-key requests too.
+						// Make the brokers slow to answer the lookup's first key, "key-0". In a cluster of several brokers, also delay
+						// every request that has several keys.
 						slowly := func(q *kafkatest.Request) {
 							if q.Keys[0] == "key-0" || brokers > 1 && len(q.Keys) > 1 {
 								kafkatest.After(call.takes, kafkatest.Default)(q)
@@ -82,9 +82,9 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The original response is marked with node id 7, and the first call expects it. But the Finder is about to send
-				// the key again, and the first call takes whichever response is delivered first. Delay the second response by 1
-				// ms, so that the original wins.
+				// The goroutine above must get the slow response, which it recognizes by node id 7. But the Finder is about to
+				// request the same key again, and the goroutine takes whichever response arrives first. So delay the response to
+				// the new request by 1 ms.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)
@@ -243,8 +243,9 @@ func TestLookupReturnsAtItsDeadlineEvenIfWritingToTheBrokerBlocks(t *testing.T) 
 	})
 }
 
-// Each broker returns an error code, but so late that the Finder has already sent the key to the next broker too. At the
-// deadline, the caller must still get that error code instead of a timeout.
+// Suppose that broker 1 takes 1.5 s to return COORDINATOR_LOAD_IN_PROGRESS. By then, the Finder has also asked broker 2,
+// which behaves the same way. The retries continue until the call's deadline. The caller must then get Kafka's error code
+// instead of a timeout.
 func TestLookupPrefersAKafkaErrorCodeToATimeoutError(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {

@@ -120,8 +120,8 @@ func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T)
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				// Start with a successful lookup. If a broker keeps closing connections and has never returned a coordinator, the
-				// pool delays new dials to that broker.
+				// Start with a successful lookup, so that the closed connections below can't delay new dials to all three brokers.
+				// The pool applies that delay only to brokers that have never returned a coordinator.
 				r.requireFound(r.find(time.Second, "warm"))
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
 
@@ -204,9 +204,9 @@ func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// The brokers hang up on the first two requests. If quick is 1, the third request gets an immediate
-							// response. The Finder then believes that the brokers are fast, and keeps its retry timeout short. All later
-							// responses are slow.
+							// Suppose that quick is 1. The third request is then answered at once, so the Finder expects
+							// fast brokers and keeps a short timeout. The later, slow responses exceed that timeout. If
+							// quick is 0, this case never matches.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:
@@ -222,9 +222,9 @@ func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 	}
 }
 
-// The brokers respond so slowly that the Finder counts two requests as lost, and suspects that the key is the cause. When
-// the late response to the first request arrives, the Finder must drop that suspicion. The next call for the key must then
-// run without delay.
+// After two requests for a key go unanswered, the Finder suspects that the key makes brokers hang. It retries such keys
+// separately, which can delay new calls for them. Here the brokers are merely slow, and the response does arrive. The next
+// call for the key must not be delayed.
 func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
@@ -240,9 +240,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	}
 }
 
-// After two failed requests, the Finder normally retries with a timeout of only 0.25 s. It must allow more time if it has
-// seen that brokers are slow. Here the first request gets an invalid response after 1.5 s, and the second gets none. The
-// third also takes 1.5 s, and the Finder must wait for it instead of sending a fourth.
+// Suppose that broker 1 sends garbage after 1.5 s, and broker 2 never responds. After two failures, the Finder's retry
+// timeout starts at only 0.25 s. That is too short for broker 3, which needs 1.5 s to return the coordinator. The Finder
+// must learn from broker 1 that responses are slow, and wait for broker 3.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

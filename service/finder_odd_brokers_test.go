@@ -214,9 +214,9 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 // accepts reports whether got is an acceptable outcome for a key. In a simulation, got must equal want. With real sockets,
 // a busy machine can make a call time out, so accepts also tolerates errors that a timeout could explain.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
-	// Suppose that an attempt fails, and the call times out before the retry. The call then returns that attempt's error,
-	// not a timeout error. So the error alone doesn't tell us whether the call timed out. We assume a timeout if a failed
-	// call used more than half of its time.
+	// The variable "late" is a guess at whether the call timed out. The error can't tell us, because a call
+	// that times out may return the error of an earlier attempt. So we go by duration: a failure after more
+	// than half of the timeout counts as late.
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
 }
@@ -244,9 +244,8 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	return r.promptLimit
 }
 
-// tryWithHealthyBrokers makes nine calls to a cluster with one misbehaving broker and two healthy brokers, and returns an
-// error if a check fails. In simulated time, the only lookup failure that it accepts is a non-retriable Kafka error from
-// the misbehaving broker. With real sockets, any call may time out.
+// tryWithHealthyBrokers makes nine calls to three brokers, one of which misbehaves. It returns an error if a check fails.
+// For example, if that broker hangs, the two healthy brokers must answer instead.
 func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
 
@@ -262,6 +261,8 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 				continue
 			}
 			failed = true
+			// Accept only the misbehaving broker's non-retriable Kafka error. With real sockets, any call may time
+			// out, so skip this check.
 			if want := broker.Of(keys[i]); s.isSimulated() && (got[i] != want || !want.Final()) {
 				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v although healthy brokers are available", call+1, keys[i], got[i]))
 			}
@@ -289,9 +290,8 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 		wrong = append(wrong, fmt.Errorf("all calls together took %s, more than %s: the odd broker is not avoided", total, most))
 	}
 
-	// The cluster has one misbehaving broker and two healthy ones. If a key got an error, we require that at
-	// least one lookup went to a healthy broker. If all keys succeeded, it is fine for the Finder to have used
-	// only the misbehaving broker.
+	// The Finder must not keep using only the misbehaving broker while keys fail. So if any key failed, at least one lookup
+	// must have gone to a healthy broker.
 	if failed && len(r.good[0].Lookups())+len(r.good[1].Lookups()) == 0 {
 		wrong = append(wrong, errors.New("the healthy brokers got no lookup"))
 	}
@@ -415,9 +415,9 @@ func TestHostileAnswersCostLittle(t *testing.T) {
 	}
 }
 
-// A heapMeter measures the peak heap size. The test turns automatic garbage collection off, so the heap shrinks only when
-// the meter collects garbage. Before each dial and each read, the meter records the size. It then collects if the heap has
-// grown by more than 1 MiB. So every peak is recorded, and the result doesn't depend on the collector's share of CPU time.
+// A heapMeter measures the peak heap size. Suppose that decoding a response briefly needs 20 MiB. The automatic garbage
+// collector might free that memory before the next measurement, and hide the peak. So the test turns automatic collection
+// off, and the meter collects only right after it has measured.
 type heapMeter struct {
 	mu         sync.Mutex
 	base, peak uint64
@@ -435,6 +435,7 @@ func (m *heapMeter) sample() {
 	defer m.mu.Unlock()
 	size := heapSize()
 	m.peak = max(m.peak, size)
+	// Collect once the heap has grown by more than 1 MiB since the last collection.
 	if size > m.collected+maxGarbage {
 		runtime.GC()
 		m.collected = heapSize()

@@ -83,8 +83,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		requireLingerThreshold()
 		requireLingerThreshold()
 
-		// Make the brokers so slow that the Finder sends a call's keys twice. Those keys must not count as pending after
-		// the call has ended, so requireLingerThreshold must still pass.
+		// These slow brokers make the Finder send 50 keys twice. Suppose that the Finder still counted those keys as pending
+		// after the call. It would then delay even small lookups for batching, and the check below would fail.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -92,8 +92,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 	})
 }
 
-// The Finder delays a batch to collect more keys only if the number of pending keys exceeds lingerAbove. Every copy of a
-// key counts toward that number.
+// The Finder waits to fill a batch only when it is busy, with more than lingerAbove keys pending. Duplicate keys count
+// too, so requests for a single key can make the Finder busy.
 func TestLookupsAreBatchedUnderLoadEvenIfAllAskForOneKey(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)

@@ -149,8 +149,8 @@ func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	}
 }
 
-// On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
-// Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
+// Suppose that 100 keys are split evenly over four connections. If one connection is slow, its 25 keys delay the whole
+// call. So when round trips are cheap, the Finder holds some keys back for whichever connection is free first.
 func TestLookupSpreadsItsKeysOverAllConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)

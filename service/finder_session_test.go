@@ -15,9 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A broker may return authorization errors just because the SASL session has expired. So the Finder retries
-// such an error if the session is close to its expiry. If a fresh session gets the error, the Finder must
-// report it without another retry.
+// Suppose that a broker denies a key 50 s into a SASL session of 60 s. The broker may already consider the
+// session expired, so the Finder must retry on a new connection. A denial on a new session is real, and must
+// be reported without a retry.
 func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T) {
 	for name, test := range map[string]struct {
 		after  time.Duration // the time between the login and the lookup
@@ -83,7 +83,8 @@ func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 		r.requireFound(r.find(10*time.Second, keysOf(100, "warm")...)) // opens several connections
 		old := r.stubs[0].Accepted()
 		require.Greater(t, old, 1)
-		// The delay makes the Finder handle the first responses before the last ones arrive.
+		// Responses on each connection arrive 800 ms apart, so the Finder sees the first error while other keys
+		// are still unanswered.
 		r.onLookup(kafkatest.After(800*time.Millisecond, func(q *kafkatest.Request) {
 			if q.Conn.ID <= old {
 				kafkatest.Fail(kafkawire.ErrIllegalSaslState)(q)

@@ -115,9 +115,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// coordsvc has three ways to find out which broker is behind an address, and this cluster restricts them.
-		// DescribeConfigs is denied for brokers. OffsetFetch is permitted only for groups with the allowed prefix. ApiVersions
-		// is of no use, because these brokers ignore the node id in the request.
+		// Make it hard for coordsvc to find out which broker is behind an address. Deny access to broker configs, which would
+		// reveal the node id. These brokers don't reveal their ids through ApiVersions either. So coordsvc must use
+		// OffsetFetch to see which groups a broker serves. Permit that only for groups that start with the given prefix.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {
@@ -196,8 +196,8 @@ func TestOkToStopDetectsBootstrapAddressesFromDifferentClusters(t *testing.T) {
 	require.Equal(t, "MIXED_CLUSTERS", verdict.GetReasons()[0].GetName())
 }
 
-// If an ACL hides __consumer_offsets from Metadata, coordsvc needs other requests to find out whether the topic exists. If
-// a wrong broker address makes those requests fail, the explanation must blame the address and not the ACL.
+// An ACL hides __consumer_offsets, so coordsvc must ask each broker whether it serves any group. That check fails here,
+// because two brokers advertise the same address. The explanation must blame the address, and not the ACL.
 func TestExplainBlamesADuplicateBrokerAddressRatherThanACLs(t *testing.T) {
 	layout := democluster.Scene("hidden")
 	hide, share := layout.Alter, alterBrokers(func(m *kafkawire.MetadataResponse) { m.Brokers[1].Port = m.Brokers[0].Port })

@@ -365,9 +365,10 @@ func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
 	})
 }
 
-// A ListTransactions request to broker 2 is lost, but the connection stays open. The request might be blocking a broker
-// thread, so coordsvc doesn't risk sending another. Ten minutes later, ListKeys must still return an incomplete list, and
-// advise restarting coordsvc. A new instance knows nothing of the lost request, and must return the full list.
+// Suppose that the network loses a ListTransactions request to broker 2, but the connection stays open. For all coordsvc
+// knows, the request is blocking a broker thread, so sending another is too risky. Ten minutes later, coordsvc is still
+// waiting. ListKeys must admit that its list is incomplete, and advise restarting coordsvc. After a restart, the list must
+// be complete.
 func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)

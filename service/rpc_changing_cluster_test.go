@@ -24,9 +24,9 @@ import (
 
 // In these tests, the cluster changes while OkToStop, IsWhole or ListPartitions is waiting for a response from Kafka.
 
-// A changingCluster is a simulated cluster that a test can change while responses are delayed. Stopping broker 1 is safe
-// only as long as broker 2 is in the ISR of "orders" and controller 9 is up. The topic "moving" is being reassigned to
-// broker 3.
+// A changingCluster is a simulated cluster that a test can change while responses are delayed. For example, a test asks
+// whether broker 1 may be stopped, and meanwhile crashes broker 2. The answer must change, because only these two brokers
+// host the topic "orders".
 type changingCluster struct {
 	*link
 
@@ -39,9 +39,11 @@ type changingCluster struct {
 
 func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.Duration, changes ...func(kafkawire.Response)) *changingCluster {
 	c := &changingCluster{kinds: map[string]int{}}
+	// Broker 1 is a voter, so stopping it is safe only while controllers 8 and 9 are up.
 	layout.Voters = []int32{8, 1, 9}
 	layout.Topics = append([]democluster.Topic{
 		{Name: "orders", Partitions: 2, Replicas: []int32{1, 2}, MinInSync: 1},
+		// This topic is being reassigned to broker 3.
 		{Name: "moving", Replicas: []int32{2, 1, 3}, Adding: []int32{3}, MinInSync: 1},
 		{Name: "elsewhere", Replicas: []int32{2, 3}, MinInSync: 1},
 	}, layout.Topics...)
@@ -118,9 +120,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold lets a test change the cluster in the middle of a call. It stalls the responses of one kind (see [kindOfResponse])
-// for 4.5 seconds, starting with the first one, and calls change during the stall. The returned channel receives the time
-// at which change was called.
+// hold lets a test change the cluster in the middle of a call. It stalls the responses of one kind (see [kindOfResponse]).
+// The stall begins when such a response is first due, and lasts 4.5 seconds. Meanwhile, the given function changes the
+// cluster. The returned channel receives the time of that change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -204,8 +206,8 @@ var harmlessChanges = map[string]func(*link){
 	"a reassignment starts and ends": reportChange(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
 }
 
-// verdictCalls has a function for each command that gives a verdict. Each function returns the reasons why broker 1 is not
-// safe to stop or, for is-whole, why the cluster is not healthy.
+// verdictCalls maps each command that gives a verdict to a function that runs it. The function returns the reasons for a
+// negative verdict. is-whole judges the cluster's health. The other commands judge whether broker 1 is safe to stop.
 var verdictCalls = map[string]func(context.Context, *CoordinatorService, *durationpb.Duration) ([]*coordsvcv1.StopReason, error){
 	"ok-to-stop": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
 		resp, err := Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: timeout}, (*CoordinatorService).OkToStop)
@@ -279,9 +281,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// Some subtests delay the Metadata responses that list the brokers. It can happen that only broker
-					// 2 responds in time. The call then depends on broker 2 alone, and fails when the test breaks that
-					// broker. Accept such an error.
+					// Suppose that this subtest delays the broker lists from brokers 1 and 3, but broker 2's list arrives. The call
+					// then relies on broker 2 alone. If the test now crashes broker 2, the call fails, and we accept that error.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

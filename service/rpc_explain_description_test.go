@@ -163,7 +163,8 @@ func TestUnauthorizedGroupsInACallDoNotAffectTheResultForAnAuthorizedGroup(t *te
 	}
 }
 
-// Each broker answers its first two OffsetFetch requests, and then no more until the call has timed out.
+// The brokers each answer two OffsetFetch requests, and stall on the rest until the call times out. They did respond, so
+// Explain must blame the deadline instead of them.
 func TestExplainDoesNotBlameBrokersWhenTheCallRunsOutOfTime(t *testing.T) {
 	t.Parallel()
 	var probes [4]atomic.Int32

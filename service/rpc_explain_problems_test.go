@@ -40,9 +40,8 @@ func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	return found
 }
 
-// withGroup returns the layout of a cluster with the group "g". Pass the group type as kind, such as "share". For a
-// classic group, append the protocol type, as in "classic/connect". The members in the assignment are numbered from 0, so
-// the first one gets the client id app-0 and the host 10.0.0.0.
+// withGroup returns the layout of a cluster with the group "g". For example, the kind "share" makes "g" a share group. The
+// kind "classic/connect" makes it a classic group with the protocol type "connect".
 func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layout {
 	groupType, protocol, _ := strings.Cut(kind, "/")
 	return democluster.Layout{
@@ -53,6 +52,7 @@ func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layo
 					continue
 				}
 				g.Members, g.Assignment = nil, &a
+				// Number the members from 0, so the first one is app-0 on host 10.0.0.0.
 				for n := range a.Members {
 					g.Members = append(g.Members, kafkawire.GroupMember{ClientID: fmt.Sprint("app-", n), ClientHost: fmt.Sprint("/10.0.0.", n), InstanceID: fmt.Sprint("pod-", n)})
 				}
@@ -207,7 +207,7 @@ func TestExplainSkipsOffsetFetchWhenGivenMoreThan500Groups(t *testing.T) {
 
 	followerDead := democluster.Layout{Brokers: 3, Groups: groups, Crashed: []int32{1}, Alter: func(node int32, resp kafkawire.Response) {
 		count(node, resp)
-		// Deny DescribeQuorum, because its response would show the crashed follower as running.
+		// Broker 1 must look dead, but the fake quorum reports it as running. So deny DescribeQuorum.
 		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 			*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
 		}
@@ -219,9 +219,9 @@ func TestExplainSkipsOffsetFetchWhenGivenMoreThan500Groups(t *testing.T) {
 	require.EqualValues(t, 500, reads.Load())
 }
 
-// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. The
-// cluster calls editTransaction for each successful DescribeTransactions response. responseNumber is 1 for the first of
-// these responses.
+// withTransaction returns a cluster with one open transaction, which began a minute ago. Its transactional id is "tx". The
+// callback lets a test edit the transaction in each successful DescribeTransactions response. The callback's second
+// argument counts these responses, starting at 1.
 func withTransaction(editTransaction func(tx *kafkawire.DescribedTransaction, responseNumber int64)) democluster.Layout {
 	var count atomic.Int64
 	return democluster.Layout{

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An offlineBroker is a test case for a ZooKeeper-based cluster that still lists broker 2, although all of that broker's
-// replicas are offline.
+// With ZooKeeper, a restart and a failed disk look alike: Metadata lists the broker, but its replicas are offline. An
+// offlineBroker describes one such case.
 type offlineBroker struct {
 	name string
 	// ownMetadata edits the Metadata responses of broker 2. If ownMetadata is nil, broker 2 refuses connections.

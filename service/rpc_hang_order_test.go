@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A broker hangs while its last response is still on the way. coordsvc receives that response during an IsWhole call, so
-// the broker seems to be working. IsWhole must still say that the broker may be hung.
+// Suppose that broker 2 sends a response, and hangs right afterward. An IsWhole call begins, and only then
+// does the old response arrive. Broker 2 looks alive, but leaves the call's own requests unanswered. IsWhole
+// must say that broker 2 may be hung.
 func TestClusterHealthCheckFailsIfABrokerHasJustStoppedResponding(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration

@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with a bystander: broker 4, which shares no partition with broker 1, the
-// broker to stop. The function delay sets how slowly the brokers respond when coordsvc checks the cluster a second time,
-// to confirm a SAFE verdict.
+// newClusterWithBystander returns a cluster for tests that ask whether broker 1 may be stopped. Broker 4 is the bystander:
+// it shares no partition with broker 1. Before a SAFE verdict, coordsvc checks the cluster a second time. The given
+// function sets the response delays for that second check.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)

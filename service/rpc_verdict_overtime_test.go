@@ -39,7 +39,8 @@ func TestClientCanCancelASafetyCheckMidway(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 
-			// Cancel the call while coordsvc is computing its verdict, which is the only step that uses the topic filter.
+			// These calls use the topic filter only while they compute the verdict. So canceling from inside the filter
+			// interrupts exactly that step.
 			err := call(WithTopicFilter(ctx, func(string) bool {
 				cancel()
 				return true

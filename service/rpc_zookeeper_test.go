@@ -131,8 +131,9 @@ func TestLookupErrorSaysThatZooKeeperIsProbablyDown(t *testing.T) {
 	})
 }
 
-// In this test, one broker never answers a lookup. The broker could be stuck creating __transaction_state, which requires
-// ZooKeeper. So coordsvc must report ZOOKEEPER_SILENT until that broker's own Metadata shows that the topic exists.
+// Looking up a transactional id can make a broker create __transaction_state, and that blocks while ZooKeeper is down. So
+// an unanswered lookup suggests a ZooKeeper outage. coordsvc must report ZOOKEEPER_SILENT until the same broker's Metadata
+// shows that the topic exists.
 func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
@@ -141,9 +142,9 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
 
-			// Hide __transaction_state on the broker that never answered the lookup, as if that broker were still waiting for
-			// ZooKeeper to create the topic. The other brokers list the topic, because brokers can learn of a new topic at
-			// different times.
+			// The test drops one lookup, and the broker that should have received it must seem stuck creating
+			// __transaction_state. So hide the topic in that broker's responses. The other brokers still list the topic. That is
+			// realistic, because brokers learn of a new topic at different times.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
