@@ -111,8 +111,8 @@ func TestExplainIdentifiesTheCauseOfACoordinatorProblem(t *testing.T) {
 	}
 }
 
-// Before Kafka 4.0, KRaft hides its stopped brokers from clients, although they can take replicas of a new topic. So a
-// diagnosis of "too few brokers to create the topic" must carry a warning.
+// KRaft can put replicas of a new topic on stopped brokers. Before Kafka 4.0, clients can't list those brokers, so
+// coordsvc may count too few. A diagnosis of "too few brokers to create the topic" must warn about that.
 func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A broker stores two topics. At first Metadata lists both, so coordsvc caches the result that no topic is hidden. Then
-// newer Metadata omits one of them, and storedTopicsNotIn must report that topic despite the cache.
+// storedTopicsNotIn lists the topics that are on a broker's disk but missing from Metadata. Its result is cached, but
+// holds only for the Metadata that it was compared with. So a call with newer Metadata must get a fresh result.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

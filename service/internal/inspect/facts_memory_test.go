@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A shared Kafka request can stay in flight after its callers have timed out. The pending request must not keep the
-// callers' Metadata snapshot in memory, because the snapshot no longer counts toward the memory limit by then.
+// A Metadata snapshot counts toward the memory limit only until its callers have returned. A shared Kafka
+// request can outlive those callers. If the request kept the snapshot alive, that memory would escape the
+// limit. So the snapshot must be freed.
 func TestPendingRequestDoesNotKeepOldMetadataInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {

@@ -66,8 +66,9 @@ func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 	}
 }
 
-// Broker 1 uses an old partition count, and answers coordsvc's test keys with NOT_COORDINATOR. That must not be mistaken
-// for loading. Broker 2 really is loading its groups, so it must be the only broker in Survey.Loading.
+// Suppose that two brokers return errors when coordsvc checks on them. Broker 1 uses an old partition count, and returns
+// NOT_COORDINATOR. Broker 2 is still reading its groups from disk, and returns COORDINATOR_LOAD_IN_PROGRESS.
+// Survey.Loading must list only broker 2.
 func TestBrokerThatAnswersNotCoordinatorIsNotReportedAsLoading(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

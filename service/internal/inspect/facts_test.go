@@ -39,8 +39,8 @@ func (s *fakeCluster) requests(key kafkawire.APIKey) (n int) {
 	return n
 }
 
-// findNothing is a [LookUp] that sends no requests and fails for every key. It keeps [Inspector.Complete] from sending
-// lookups when it checks for a changed partition count.
+// findNothing is a stub [LookUp] for tests that don't care about coordinators. [Inspector.Complete] needs a LookUp to
+// detect a changed partition count. This stub fails every key without sending a request.
 func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
 	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
 }
@@ -258,9 +258,9 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// If brokers deny access to their configs, coordsvc gets each broker's default min.insync.replicas by asking for a topic's
-// configs. With ZooKeeper, these requests are sent one at a time, so 30 slow brokers take too long. The default must then
-// be reported as not checked.
+// If coordsvc may not read broker configs, it asks each broker about a topic that inherits the default
+// min.insync.replicas. In a ZooKeeper cluster, such requests can block broker threads, so coordsvc sends them one at a
+// time. With 30 slow brokers, time runs out. coordsvc must report that it could not check the default.
 func TestTimeoutWhileReadingMinISRIsReported(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		// In this case, Kafka lets coordsvc read broker configs. coordsvc asks all 30 brokers in parallel, and gets each one's

@@ -293,9 +293,8 @@ func TestGroupCountsOmitGroupsListedByABrokerThatIsNotTheirCoordinator(t *testin
 	require.Empty(t, notSeen)
 	require.Equal(t, map[int32]uint32{0: uint32(len(inPartition[0])), 1: uint32(len(inPartition[1])), 2: uint32(len(inPartition[2]))}, keys)
 
-	// Broker 1 now lists groups of a partition that it doesn't lead. That can happen while leaders move, or
-	// after the partition count has changed. These groups must be reported as a gap (something that coordsvc
-	// could not check), and not counted.
+	// Broker 1 leads partition 0, but now lists groups from partition 1. A leader move or a changed partition count can
+	// cause that. coordsvc must not count these groups, and must report them as unchecked.
 	s.setGroups(s.stubs[0], kafkawire.ErrNone, inPartition[1][1:]...)
 	keys, notSeen = s.count(t, i, view, 5*time.Second)
 	require.Zero(t, keys[0])
@@ -402,8 +401,8 @@ func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
-// Kafka picks a key's partition with Java's string hash, which multiplies by 31. With 31, 62 or 93 partitions, similar
-// keys therefore pile up in a few partitions. madeUpKeys must find a key for every partition even with these counts.
+// madeUpKeys must find a key for every partition, whatever the partition count. Multiples of 31 are the hard cases,
+// because Kafka's key hash is built on the multiplier 31. With such counts, similar keys land in only a few partitions.
 func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
 		for _, count := range []int32{1, 31, 50, 62, 64, 93, 481, 960} {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Broker 2 answers NOT_COORDINATOR for a partition that coordsvc thinks it leads, and points to broker 3. If broker 2's
-// Metadata confirms a leader change, coordsvc must report the partition as not checked, and advise a retry.
+// Suppose that coordsvc expects broker 2 to lead a partition. But broker 2 answers NOT_COORDINATOR, and points to broker
+// 3. If fresh Metadata confirms the move, coordsvc must report the partition as not checked, and advise a retry.
 func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
@@ -35,8 +35,9 @@ func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
 			if moved {
 				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; try again"}, notSeen)
 			} else {
-				// Broker 2 answered NOT_COORDINATOR, although it still leads the partition. A healthy broker can do that if it
-				// hashes the key with an outdated partition count. So coordsvc reports no problem.
+				// Suppose that the topic gained partitions after broker 2 started. Broker 2 then maps coordsvc's key to a
+				// different partition, and answers NOT_COORDINATOR. It may still serve its own partitions well, so coordsvc must
+				// report no problem.
 				require.Empty(t, notSeen)
 			}
 		})

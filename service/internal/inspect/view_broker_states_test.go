@@ -43,9 +43,10 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// While the controller quorum is down, the pool can drop a broker and soon add it back. Here a request to broker 3 has
-// failed in between, which leaves the broker in the state BrokerNotChecked. If broker 3 is dead, VisitMissing must change
-// the state to BrokerDown. If broker 3 is running, the state must not change.
+// While the controller quorum is down, the pool can briefly stop using a broker. A request then fails
+// without reaching that broker, so the broker's state is BrokerNotChecked. VisitMissing must dial the
+// broker, even if the pool has since added it back. A refused connection proves that the broker is down. An
+// accepted connection must leave the state unchanged.
 func TestDeadBrokerIsDetectedEvenAfterAnInconclusiveCheck(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Two requests to a broker time out. askTwice must blame the broker (errUnanswered) only if a Metadata response arrived
-// between the two timeouts, which shows that the network works.
+// Suppose that two requests to broker 2 time out. If broker 2 answered Metadata in between, the network works, so askTwice
+// must return errUnanswered. Otherwise the network may be at fault, and askTwice must not blame the broker.
 func TestNetworkTimeoutsAreNotBlamedOnTheBroker(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
