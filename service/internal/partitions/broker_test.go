@@ -67,8 +67,8 @@ var conditions = []condition{
 	{name: "behind a proxy that swallows all requests", replies: []Reply{ReplyStalled}, listed: true, quorum: QuorumHears, state: BrokerSilent, says: "proxy", harmfulAdvice: unconditionalRestart},
 }
 
-// diagnose returns coordsvc's diagnosis of a broker that is in condition c, and the combined advice for the
-// broker and for the outage.
+// diagnose returns coordsvc's diagnosis of a broker in condition c. It also returns the advice for that broker, followed
+// by the advice for the whole cluster.
 func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice string) {
 	o := Observation{Node: 2, Reply: reply, Listed: c.listed, Quorum: quorum, Replicates: c.replicates, AnswersOthers: c.answersOthers, HasWorked: true}
 	if reply == ReplyOutOfTime {
