@@ -35,9 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// The limit is 80 bytes, and a call that holds 10 asks for more. If the call is alone, asking for 75 fails permanently
-// (Need > Max), because 85 can never fit. If others hold memory too, only the new request counts. Asking for 75 is then
-// worth a retry, but asking for 81 is not.
+// Suppose that a call holds 10 of the 80 available bytes, and asks for 75 more. If the call is alone, a retry would again
+// need 85 bytes. So the error is permanent (Need > Max). If other calls hold memory too, only the new request counts.
+// Asking for 75 is then worth a retry, but asking for 81 is not.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
@@ -55,8 +55,8 @@ func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testi
 	}
 }
 
-// If a Kafka request times out while it waits for memory, the whole API call must fail. If the request is canceled
-// instead, the call must continue, because coordsvc sometimes asks two brokers and cancels the slower request.
+// coordsvc sometimes asks two brokers, and cancels the slower request. That request may be waiting for memory to hold its
+// response. Canceling it must not fail the API call. A timeout during the same wait must fail the call.
 func TestCallSurvivesCancelingARedundantKafkaRequest(t *testing.T) {
 	const timeout = time.Second
 

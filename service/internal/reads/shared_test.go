@@ -30,9 +30,9 @@ func TestCallerCanAskTheCacheToFetchWithoutDelay(t *testing.T) {
 	})
 }
 
-// The test lets calls read the same large list and keep their copies, until the limit is reached. With ample memory, the
-// limit is maxLargeResults copies. With scarce memory, it is one copy. The next call must then fail with a memory error. A
-// retry must succeed once an earlier call has released its copy.
+// Suppose that two running calls each hold a copy of the same large list. That is the maximum (maxLargeResults), so a
+// third call must fail with a memory error. Once one of the two calls ends, a retry must succeed. If memory is scarce, the
+// maximum is one copy instead of two.
 func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
@@ -118,8 +118,8 @@ func TestLargeListCallsDoNotBlockOtherCalls(t *testing.T) {
 	})
 }
 
-// Each of three overlapping calls to Get needs a new result, and must get it from the fetch function that it passed in. An
-// earlier caller's function could hold stale information, such as an old list of brokers.
+// Suppose that call 2 arrives while Get is still fetching for call 1. Call 2 wants newer data, so Get must fetch again,
+// with call 2's function. The function from call 1 could hold stale information, such as an old list of brokers.
 func TestOverlappingCallsEachGetAFreshResultFromTheCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
