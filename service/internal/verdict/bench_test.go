@@ -74,8 +74,8 @@ func ignoreAbsentBrokers(c *cluster) {
 	}
 }
 
-// This benchmark computes an ok-to-stop verdict for every broker of a large cluster. Unlike ListPartitions, it doesn't
-// call IndexByBroker first.
+// This benchmark measures ok-to-stop verdicts without the speedup from IndexByBroker. Each broker's verdict therefore
+// scans all topics of a large cluster.
 func BenchmarkVerdictForEveryBroker(b *testing.B) {
 	for name, changes := range map[string][]change{
 		"no exceptions":   {largeCluster},

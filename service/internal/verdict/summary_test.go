@@ -89,8 +89,8 @@ func TestOkToStopSummaryStatesTheAnswerItsCauseTheEffectsAndWhatToDo(t *testing.
 	}
 }
 
-// The report has two problems: Kafka considers broker 4 down, and topic "b" has its only replica on the broker to be
-// stopped. The second problem is worse, but the advice must still mention that broker 4 may be hung.
+// A hung broker can look down to Kafka, although its process still runs. So the advice to start a broker must also mention
+// restarting it. That hint must appear even if the report has a worse problem, here a topic with a single replica.
 func TestAdviceForADownBrokerMentionsThatItMayBeHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})

@@ -21,16 +21,17 @@ func nodes(digits string) (list []int32) {
 	return list
 }
 
-// topic returns a change that adds a user topic with one partition. The first broker in inSync is the leader. Broker ids
-// above 3 stand for brokers that are down, so if inSync starts with such an id, the partition has no leader. A minInSync
-// of 0 means that ACLs hide the topic's configs.
+// topic returns a [change] that adds a user topic with one partition. For example, topic("a", "123", "21", 2) has replicas
+// on brokers 1, 2 and 3. Brokers 2 and 1 are in sync, and broker 2 leads because it comes first.
 func topic(name, replicas, inSync string, minInSync int32) change {
 	return func(c *cluster) {
 		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
+		// Ids above 3 stand for brokers that are down, and such a broker can't lead.
 		if p.Leader > 3 {
 			p.Leader, p.OfflineReplicas = kafkawire.NoNode, p.ISR
 		}
 		t := inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name, Partitions: []kafkawire.MetadataPartition{p}}, &partitions.Reader{Release: release})
+		// A minInSync of 0 means that ACLs hide the topic's configs.
 		if t.MinInSync = minInSync; minInSync == 0 {
 			t.NotSeen = &inspect.Cause{Text: "grant more", MissingACL: inspect.ACL{Operation: "DESCRIBE_CONFIGS"}}
 		}
@@ -233,8 +234,8 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 	})
 }
 
-// In each case, stopping fewer brokers would avoid some of the damage. The advice must not suggest an --ignore flag,
-// because a user who copied that flag would accept more damage than necessary.
+// Suppose that a topic lives on brokers 2 and 3, and the user wants to stop both. Adding --ignore-topic would let the
+// topic go offline needlessly. So the advice must be to stop fewer brokers, with no mention of --ignore flags.
 func TestOkToStopAdvisesStoppingFewerBrokersInsteadOfAddingIgnoreFlags(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
