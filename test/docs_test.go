@@ -20,9 +20,8 @@ import (
 // shellBlocks matches the sh code blocks of a Markdown document.
 var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// The test runs most of the commands in README.md, docs/run.md and docs/rest.md, with other addresses and without waits. A
-// service is already running, so the test replaces `coordsvc serve` with `coordsvc config`, which only checks the
-// settings.
+// The shell examples in README.md, docs/run.md and docs/rest.md must work. The test starts a simulated cluster and a
+// service, and runs most of the examples against their addresses.
 func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "jq")
@@ -50,8 +49,10 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
+		// The test has already started a service, so only check the settings.
 		"coordsvc serve", "coordsvc config",
 		"coordsvc healthcheck", "COORDSVC_ADMIN_ADDRESS="+p.addresses["admin"]+" coordsvc healthcheck",
+		// Don't let a command wait for the cluster.
 		" --wait 10m", "",
 		"pageSize=1000", "pageSize=7",
 	).Replace("restart() { :; }\n" + inRepository.ReplaceAllString(script.String(), ""))

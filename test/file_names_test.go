@@ -18,8 +18,8 @@ var (
 	fenced    = regexp.MustCompile("(?s)```.*?```")
 	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches the path of a Go file, which may be a glob pattern. The optional ".dev" at the end lets the test
-	// tell the host name pkg.go.dev from a file name.
+	// goFileName matches the path of a Go file, which may be a glob pattern. The host name pkg.go.dev begins like such a
+	// path. So the match includes the final ".dev", which tells the test to skip it.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 

@@ -77,9 +77,9 @@ func TestKafkaBrokerIsUnsafeToStopIfInternalTopicsHaveOneReplica(t *testing.T) {
 	}
 }
 
-// keysAreInTheirPartitions checks the keys in hashes.tsv against real Kafka. For each key, explain must report the
-// partition given in the file, and the finding SERVING. That finding requires Kafka to agree: the key's coordinator must
-// be the leader of that partition.
+// keysAreInTheirPartitions checks that the partitions in hashes.tsv match those that real Kafka chooses. For each key,
+// "explain" must report the file's partition with the finding SERVING. coordsvc reports SERVING only if Kafka names that
+// partition's leader as the key's coordinator.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)

@@ -101,8 +101,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 	return p
 }
 
-// withTimer returns a copy of the probe that stops waiting for a healthy cluster after the given time. It shortens the
-// script's wait and the kubelet's timeout by the same amount.
+// withTimer returns a copy of the probe whose script waits at most "timer" for a healthy cluster. The kubelet's timeout
+// shrinks too, so that it keeps the same margin over the script's wait.
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }

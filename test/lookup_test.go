@@ -203,8 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// The lookups may have just created an internal topic, so wait until it is ready. Otherwise the broker that supplies
-		// the expected results below might not know the topic yet.
+		// Suppose that the lookups succeeded, and made Kafka create an internal topic. Below, e.want asks the first broker for
+		// the expected coordinators. That broker may not know the new topic yet, so wait until the topic is ready.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

@@ -78,8 +78,9 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	defer o.mu.Unlock()
 	o.polls++
 
-	// The brokers are polled in turn, so a change of coordinator can go unnoticed for a while. Any broker may have switched
-	// right after its last poll. So assume that a change happened at the oldest of those poll times.
+	// Find the earliest time at which a broker could have started naming a new coordinator. The brokers are polled in turn,
+	// so each could have switched unnoticed right after its last poll. Use the poll time of the broker that has gone
+	// unchecked the longest.
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {

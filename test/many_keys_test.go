@@ -16,9 +16,10 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// manyKeysWhileBrokerStops checks that a call with thousands of keys finds the same coordinators as one request per key.
-// The Finder takes a shortcut for such a call: it asks Kafka about a few keys per partition, and reuses the results for
-// the other keys. The test then repeats the calls while a broker stops, and accepts each key's old or new coordinator.
+// manyKeysWhileBrokerStops tests the shortcut that [service.Finder] takes for a call with thousands of keys. The Finder
+// asks Kafka about a few keys per partition, and reuses the results for the other keys. On a stable cluster, the results
+// must match those of looking up each key separately. While a broker stops, each key may get either its old or its new
+// coordinator.
 func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *kafkatest.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()

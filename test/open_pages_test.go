@@ -41,8 +41,8 @@ func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	// Open the pages one after the other, to use as much memory as possible. That way, each page holds its own copy of the
-	// brokers' group lists, whereas pages that are opened together would share one copy.
+	// Suppose that all ten pages started loading at once. They would share one copy of the brokers' group lists, and use
+	// little memory. So start them one by one and leave them all open, to make the service hold ten copies.
 	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)

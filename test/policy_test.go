@@ -22,8 +22,8 @@ import (
 func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}
-	// For an unknown group id, explain suggests a similar id. The service caches the suggestion only if the cluster has many
-	// groups. Add enough groups, because the end of this test checks that cache.
+	// This test ends by checking that "explain" caches the similar id that it suggests for an unknown group. The service
+	// caches suggestions only in a cluster with many groups, so add thousands.
 	for n := range 5_000 {
 		groups = append(groups, fmt.Sprint("secret-", n))
 	}

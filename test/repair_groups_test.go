@@ -15,9 +15,8 @@ import (
 // stoppedGroups describes a streams group and a share group, both without members. The test includes them because
 // kafka-consumer-groups.sh doesn't list such groups, so the repairs in docs/repairs.md need extra steps for them.
 type stoppedGroups struct {
-	// streams and share are the ids of the two groups. The streams group reads the topic "payments", and uses
-	// "orders" as its repartition topic. The share group reads "orders", and doesn't exist until
-	// [incident.advanceStoppedGroups] creates it.
+	// These fields hold the ids of the streams group and the share group. Both groups read the topic "orders". The share
+	// group's id is empty until [incident.advanceStoppedGroups] creates that group.
 	streams, share string
 	// After the repair, both groups' offsets in "orders" must be within these bounds.
 	lowest, highest int64
@@ -68,6 +67,7 @@ func (in *incident) startAndStopStreams() {
 	join.ActiveTasks = []kmsg.TaskIDs{}
 	join.StandbyTasks = []kmsg.TaskIDs{}
 	join.WarmupTasks = []kmsg.TaskIDs{}
+	// The streams group reads the topic "payments", and uses "orders" as its repartition topic.
 	join.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{
 		{SubtopologyID: "0", SourceTopics: []string{"payments"}, RepartitionSinkTopics: []string{"orders"}},
 		{SubtopologyID: "1", RepartitionSourceTopics: []kmsg.TopicInfo{{Topic: "orders"}}},
@@ -89,9 +89,9 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves the offsets of the streams group and the share group beyond truncationOffset, so that the
-// repair has to move them back. The topic "orders" will be truncated to its end offset on broker staleBrokerID, so
-// truncationOffset must be at least that offset.
+// advanceStoppedGroups moves the offsets of the streams group and the share group forward, so that the repair has to move
+// them back. The repair will truncate "orders" to the length of its stale replica. The test doesn't know that length
+// exactly, so truncationOffset is an upper bound. Both groups get an offset beyond that bound.
 func (in *incident) advanceStoppedGroups(truncationOffset int64) {
 	if in.stopped == nil {
 		return

@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The repair in docs/repairs.md needs the leader epochs of each surviving broker, even one that is briefly
-// unreachable, for example during a long garbage collection. So the shell function check_hosts must fail if
-// hosts.txt leaves out such a broker.
+// Suppose that broker 3 is lost, and broker 2 is unreachable during a long garbage collection. The operator assumes that
+// both are gone, and lists only broker 1 in hosts.txt. But the repair in docs/repairs.md needs broker 2's leader epochs
+// too. So the shell function check_hosts must fail.
 func TestRepairScriptRejectsAnIncompleteListOfBrokers(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "sh", "jq")

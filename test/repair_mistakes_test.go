@@ -37,8 +37,9 @@ func (in *incident) saveTooLittle(hosts string) {
 	in.term.write("before.json", "{}") // simulates a leftover file, which the next run of the step must overwrite
 }
 
-// saveAfterElection simulates an operator who repeats the step that saves the leader epochs, after the leader election has
-// already run. Later steps need the epochs from before the election, so before.json must stay unchanged.
+// saveAfterElection checks that an operator can't overwrite the saved leader epochs by mistake. The repair saves them in
+// before.json ahead of the leader election, because later steps need the old epochs. Repeating the save after the election
+// must leave the file unchanged.
 func (in *incident) saveAfterElection() {
 	saved := in.term.read("before.json")
 	require.Contains(in.t, saved, "orders-0")

@@ -42,9 +42,9 @@ func (in *incident) followSteps(text string) {
 	}
 }
 
-// do performs one step of docs/repairs.md. If the step's text contains a known phrase, it calls the method for that
-// phrase. That way the test stops and starts clients only where the document says to. Any other step must have shell
-// commands, which are run as written.
+// do performs one step of docs/repairs.md. Some steps need more than shell commands, such as stopping the clients. The
+// table below recognizes those steps by a phrase in their text. So the test stops and starts clients only where the
+// document says to. Every other step must have shell commands, which run as written.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){
@@ -202,8 +202,9 @@ func (in *incident) startConsumersAndProducers(s step) {
 
 // startConsumers starts the stopped consumers.
 func (in *incident) startConsumers(step) {
-	// A consumer without a committed offset starts at the end of the log. So wait for a few new records before starting the
-	// consumers. If the repair has lost an offset, that consumer skips the new records, and the test notices.
+	// The test must notice if the repair has lost a committed offset. A consumer without an offset starts at the end of the
+	// log, and skips any unread records. So let the running producers write a few records first, to give such a consumer
+	// something to skip.
 	in.awaitRecords(10)
 	for _, c := range in.consumers {
 		if !c.running() {

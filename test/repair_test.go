@@ -71,8 +71,8 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
-// replaceBroker follows the documented repair for a permanently lost broker, but deliberately doesn't stop any producers.
-// replaceDisk and retireBroker cover the case in which producers are stopped as the manual says.
+// replaceBroker follows the documented repair for a permanently lost broker, but deliberately leaves the producers
+// running. The repair must work even if an operator forgets to stop them.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
@@ -146,8 +146,8 @@ type incident struct {
 	// furthest maps each topic to the highest offset that its consumers had stored when the test took the
 	// partitions offline.
 	furthest map[string]int64
-	// survivors are the records of "orders" that broker staleBrokerID received before it stopped. The repair must keep
-	// them.
+	// survivors are the records that "orders" held just before the test stopped broker 2 ([staleBrokerID]).
+	// The repair must keep them.
 	survivors []string
 
 	// stopped describes the test's streams group and share group, which have no members. It is nil if the Kafka version
@@ -263,10 +263,9 @@ func (in *incident) awaitRecords(n int64) {
 	}
 }
 
-// takePartitionsOffline leaves one partition without a leader in each of "orders", "scratch" and __consumer_offsets. It
-// stops broker staleBrokerID for a while, and meanwhile calls the given function to destroy replicas on broker
-// lostBrokerID. Afterward, "scratch" has no replica left, and the other two partitions have only an outdated replica on
-// broker staleBrokerID.
+// takePartitionsOffline leaves three partitions without a leader. For example, "orders" has its leader on broker 3 and a
+// follower on broker 2. Broker 2 stops and misses some writes, and then the "damage" function destroys the leader's
+// replica. When broker 2 returns, its replica is too outdated to take over.
 func (in *incident) takePartitionsOffline(damage func()) {
 	in.reassign(offsetsTopic, lostBrokerID, staleBrokerID)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })
@@ -285,6 +284,7 @@ func (in *incident) takePartitionsOffline(damage func()) {
 
 	damage()
 	require.NoError(in.t, in.cluster.Broker(staleBrokerID).Restart(in.t.Context()))
+	// "scratch" has no replica left. The partitions of the other two topics have only an outdated replica.
 	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
 		in.eventually(topic+" to go offline", func() bool { return in.partition(topic).Leader < 0 })
 	}
@@ -322,9 +322,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain tries to mislead the repair by electing another leader for "orders" after its log was truncated. The
-// repair finds the truncation offset by looking up where the next leader epoch began. The extra election adds an epoch
-// that begins at a much higher offset, which the repair must ignore.
+// changeLeaderAgain elects yet another leader for "orders", to try to mislead the repair. Suppose that the repair's
+// election truncated the log at offset 100, so leader epoch 5 begins there. The extra election then starts epoch 6 at
+// offset 300. The repair must take the truncation offset from epoch 5, and ignore epoch 6.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)

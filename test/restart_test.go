@@ -94,8 +94,8 @@ func TestRestarts(t *testing.T) {
 		old.stop(t)
 		instances[i%2] = serve(t, fake.ListenAddrs(), flags[i%2]...)
 		instances[i%2].ready(t)
-		// Before stopping the other instance, wait until callers are using this one. In Kubernetes, minReadySeconds does
-		// that.
+		// Wait until callers use the restarted instance, because the next iteration stops the other instance. In Kubernetes,
+		// minReadySeconds provides this pause.
 		back := time.Now()
 		require.Eventually(t, func() bool {
 			for _, protocol := range []string{"REST", "gRPC"} {

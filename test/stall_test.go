@@ -91,8 +91,9 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 		return status.Code(err)
 	}
 
-	// Open the connections one by one. The service closes a new connection that sends no request within five seconds, and
-	// on a busy machine, one of thousands of goroutines can take that long between its dial and its request.
+	// Open the connections one by one, before the concurrent calls start. The service closes a new connection
+	// that sends no request within five seconds. If thousands of goroutines dialed at once on a busy machine,
+	// some could miss that deadline.
 	for caller := range callers {
 		if web[caller] != nil || caller < 2*len(clients) {
 			require.Equal(t, codes.OK, ask(caller))

@@ -18,8 +18,8 @@ var probeVersions = flag.String("probe-versions", "", "restart brokers of these 
 
 const (
 	probeTopic = "orders"
-	// backlogKilobytes is how much data a broker misses while it restarts. At slowReplicationRate, catching up takes
-	// about 16 minutes, so the broker is still behind after the test has waited for probeEventTimeout.
+	// backlogKilobytes is how much data a broker misses while it restarts. At the throttled rate of 1 KiB per second,
+	// catching up takes about 16 minutes. So the broker is still behind after the test's 3-minute wait (probeEventTimeout).
 	backlogKilobytes = 1000
 	// The replication throttles are in bytes per second.
 	slowReplicationRate = 1 << 10
@@ -106,8 +106,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
 
-	// Skip the initial delay, so that the first probe runs before Kafka has noticed the crash. A real cluster with a long
-	// session timeout can be in that situation even with the delay.
+	// The first probe must run before Kafka notices the crash, so skip the initial delay. This order is realistic, because a
+	// real cluster's session timeout can be longer than the delay.
 	probe.initialDelay = 0
 
 	killed.Kill()

@@ -79,9 +79,9 @@ func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	require.Positive(t, responses.count(saysHealthy))
 }
 
-// A single healthy result can be wrong. Suppose that a broker crashes and comes back during a call. coordsvc may then
-// combine the broker's response with Metadata from before Kafka noticed the crash. That call reports a healthy cluster,
-// and only the next call finds the lagging replicas.
+// A single healthy result can be wrong. Suppose that broker 2 crashes, and comes back in time to respond during the same
+// call. coordsvc may combine that response with Metadata from before Kafka noticed the crash. That call reports a healthy
+// cluster, and only the next call finds the lagging replicas.
 func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int64
@@ -127,8 +127,8 @@ func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	patient := probe.start(t)
 	patient.requireWaitsFor(&patient.output, refused, 20) // 20 refused connections take 1 s, far beyond the 100 ms timer
 
-	// The script must keep waiting until the kubelet kills it after timeoutSeconds, because a broker's port can stay closed
-	// for a long time while the broker loads its logs. Check this with a short timeout.
+	// A broker's port can stay closed for a long time while the broker loads its logs. So the script must never give up on
+	// the port by itself. Shorten the kubelet's timeout, and check that this timeout is what ends the script.
 	probe.timeout = 5 * timer
 	require.ErrorIs(t, probe.attempt(t.Context(), new(transcript)), context.DeadlineExceeded)
 

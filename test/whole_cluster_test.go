@@ -181,8 +181,8 @@ func TestKafkaMinISRThatBlocksOffsetCommitsIsDetected(t *testing.T) {
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			// This test runs Kafka 3.6.2 and 3.7.0, but neither is in the Makefile's KAFKA_VERSIONS. RequireReal would skip the
-			// test for those versions, so give it 3.7.2, which is listed.
+			// RequireReal skips the test unless the given version is in the Makefile's KAFKA_VERSIONS. The two versions under
+			// test aren't in that list. So pass 3.7.2, a listed version, as a stand-in.
 			kafkatest.RequireReal(t, "3.7.2")
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")

@@ -41,13 +41,13 @@ func newWorkload(o operator, topic string) *workload {
 	return w
 }
 
-// Level and Log implement kgo.Logger, so that the workload can watch the producer's log for NOT_ENOUGH_REPLICAS. The
-// producer retries after this error instead of returning it. loopBreaksWrites expects to see the error, so that test will
-// fail if franz-go stops logging it.
+// Level and Log implement kgo.Logger, so that the workload can detect NOT_ENOUGH_REPLICAS. The producer retries after that
+// error instead of returning it. So the workload has to watch the producer's log.
 func (*workload) Level() kgo.LogLevel { return kgo.LogLevelDebug }
 
 func (w *workload) Log(_ kgo.LogLevel, _ string, pairs ...any) {
 	for _, value := range pairs {
+		// If franz-go ever stops logging this error, the subtest [loopBreaksWrites] will fail, because it expects the error.
 		if text, ok := value.(string); ok && strings.Contains(text, kerr.NotEnoughReplicas.Message) {
 			w.refuse()
 		}

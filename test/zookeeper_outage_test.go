@@ -26,9 +26,9 @@ const zooKeeperDown = "ZooKeeper is probably down"
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 
-	// Test a version before Kafka 2.8 too, because two things differ there. First, every lookup waits for ZooKeeper if its
-	// internal topic is missing. In 2.8, only one such lookup per topic waits on each broker. Second, coordsvc has to
-	// request the Metadata of all topics, and concurrent checks share that request.
+	// Test both sides of Kafka 2.8, which changed two things. The first concerns lookups whose internal topic is missing.
+	// Before 2.8, all of them wait for ZooKeeper. In 2.8, a broker lets only one per topic wait. The second concerns
+	// Metadata. Before 2.8, coordsvc has to request it for all topics, and concurrent checks share that request.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
