@@ -241,8 +241,8 @@ func quorumRequest() kmsg.Request {
 	return request
 }
 
-// awaitNoQuorum waits until DescribeQuorum fails. A quorum leader takes a few seconds to notice that it has lost its
-// majority, and coordsvc can't know it any earlier.
+// awaitNoQuorum waits until DescribeQuorum fails, which shows that Kafka has noticed the loss of its controller quorum.
+// Kafka needs a few seconds for that. Until then, coordsvc can't see the loss either.
 func (c *cluster) awaitNoQuorum() error {
 	return eventually(changeTimeout, func() error {
 		response, err := send[*kmsg.DescribeQuorumResponse](c.upToDateBroker(), quorumRequest())

@@ -98,8 +98,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 // objectionToStart returns why coordsvc's advice to start a broker is wrong, or "" if the advice is acceptable. For
 // example, no broker can start while the dedicated controller is down.
 func (r *round) objectionToStart(b diagnosis) string {
-	// Only some commands can notice that ZooKeeper is down. If the diagnosis doesn't mention ZooKeeper, assume that coordsvc
-	// hasn't noticed.
+	// Suppose that ZooKeeper is down, but the command couldn't notice. Advising a broker start is then excusable. So object
+	// only if the diagnosis mentions ZooKeeper.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:

@@ -50,8 +50,9 @@ type cluster struct {
 	network   *network
 	login     login
 	dedicated bool // no broker is a controller
-	// outdated holds the brokers that are down, starting, frozen or cut off. A broker that is back from a quick restart or a
-	// brief pause stays in it until the repair. Their Metadata may be stale, so the drill ignores it.
+	// outdated holds the brokers whose Metadata may be stale, and which the drill therefore doesn't trust.
+	// These brokers are down, starting, frozen or cut off. A quickly restarted or briefly paused broker also
+	// counts, until the drill repairs the fault.
 	outdated map[int32]bool
 	// stuck maps each broker whose request handlers are suspended to the function that resumes the handlers.
 	stuck map[int32]func() error

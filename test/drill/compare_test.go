@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works. If the timeout passes first, the
-// outcome depends on whether writes to Kafka work. If they do, awaitGoodAnswers adds the remaining bad answers to r.wrong
-// and returns nil. If a write fails, it returns an error.
+// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works. After the timeout, it decides whether
+// Kafka or coordsvc is to blame. If writes fail, Kafka is to blame, and the function returns an error. Otherwise, the
+// function records coordsvc's bad answers in r.wrong, and returns nil.
 func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	var last *round
 	err := eventually(timeout, func() error {
@@ -91,9 +91,10 @@ func (r *run) steady() (found survey, err error) {
 	return found, err
 }
 
-// checkBrokersAgreeOnLeaders returns an error if a working broker reports other partition leaders than the survey found. A
-// survey (a test write to every partition) gets the leaders from only one broker. On a busy machine, another broker's
-// Metadata can be half a second behind. coordsvc can't detect that lag, so the drill waits until the brokers agree.
+// checkBrokersAgreeOnLeaders returns an error unless all working brokers report the partition leaders that the [survey]
+// recorded. Those leaders came from the Metadata of a single broker. On a busy machine, another broker can be half a
+// second behind. coordsvc can't detect that lag, so the drill waits until the brokers agree. The check is skipped while
+// the quorum is lost.
 func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
 	if r.quorumIsLost() { // without a controller, some brokers may never learn of the last change
 		return nil
@@ -163,16 +164,16 @@ func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
 	}
-	// coordsvc's requests may have harmed Kafka. Fail the drill if a partition that accepted writes before still rejects
-	// them after changeTimeout.
+	// Suppose that a partition accepted writes earlier, but rejects them now. coordsvc's requests may be the cause. Fail the
+	// drill unless the partition recovers within changeTimeout.
 	if err := eventually(changeTimeout, func() error { return r.witness.survey().failure(before) }); err != nil {
 		r.wrong = append(r.wrong, fmt.Sprint("after the questions, ", err))
 	}
 	return false
 }
 
-// tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. It may pick a broker that
-// got SAFE in only one of several answers, because an operator would have acted on that one answer.
+// tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. The drill asks about each
+// broker several times. One SAFE answer is enough to qualify a broker, because an operator would have acted on it.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {
@@ -187,8 +188,8 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		}
 	}
 
-	// Prefer to stop a healthy broker. The cluster depends on it more than on a faulty one, so a wrong SAFE answer is more
-	// likely to show.
+	// Suppose that a faulty broker is already out of sync. Stopping it changes little, so a wrong SAFE answer could go
+	// unnoticed. So prefer to stop a healthy broker.
 	candidates := slices.Concat(sound, faulty)
 	if len(candidates) == 0 {
 		return

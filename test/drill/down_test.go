@@ -82,8 +82,8 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether coordsvc can be excused for calling a running broker down. A broker that is cut off from the
-// cluster looks down if coordsvc has no address at which to contact it.
+// looksDown reports whether coordsvc may mistake a cut-off broker for a stopped one. Suppose that broker 2 is cut off, and
+// coordsvc can't learn its address. coordsvc then has no way to see that broker 2 is running, so looksDown returns true.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }
@@ -116,8 +116,8 @@ func (r *round) whyNotDown(id int32) string {
 	}
 }
 
-// compareDownBrokers checks that the answers of this [round] agree on which brokers are down. It skips answers that report
-// none as down, and queries that told coordsvc to ignore some brokers.
+// compareDownBrokers checks that the answers of this [round] agree on which brokers are down. Only answers that name at
+// least one down broker are compared. An answer is left out if coordsvc was told to ignore some brokers.
 func (r *round) compareDownBrokers() {
 	if len(r.reportedDown) > 1 {
 		r.disagree("the commands name different brokers", "%s", strings.Join(slices.Sorted(maps.Values(r.reportedDown)), "; "))

@@ -102,9 +102,9 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// The fault may lose or delay the responses of one of these APIs. The list omits the APIs that can block a
-	// broker's request handler. After losing such a response, coordsvc stops using the API for a while. The
-	// effect would then outlast the fault.
+	// The fault may lose or delay the responses of one of these APIs. Its effect must end when the fault ends.
+	// So don't add an API whose requests can block a broker's handler thread. After one lost response,
+	// coordsvc would avoid that API for a while.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -159,15 +159,16 @@ func (s *state) pickSlowBroker(random *rand.Rand) {
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
 
-	// For half of the seeds, also kill another broker. Wrong advice to restart the slow broker would then do real harm: with
-	// KRaft, two of the three controllers would be down, which breaks the quorum.
+	// For half of the seeds, also kill another broker, so that wrong advice does real harm. With KRaft, the
+	// three brokers are also the controllers. Restarting the slow broker would then leave only one controller
+	// running, which breaks the quorum.
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}
 	s.leaveRoomForStop()
 }
 
-// pickSlowStart picks a broker that is restarted, and then keeps loading its logs.
+// pickSlowStart picks a broker that will restart and get stuck loading its logs.
 func (s *state) pickSlowStart(random *rand.Rand) {
 	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
 }
@@ -175,8 +176,8 @@ func (s *state) pickSlowStart(random *rand.Rand) {
 // pickTransient picks a broker for a quick restart or a brief pause. These faults test whether coordsvc wrongly answers
 // SAFE from an outdated ISR.
 func (s *state) pickTransient(random *rand.Rand, how kind) {
-	// Spare the active controller (role 0). During a controller election, coordsvc refuses a stop whatever the ISR is, so
-	// the fault would test nothing.
+	// Never pick the active controller (role 0), because the fault would cause a controller election. During an election,
+	// coordsvc refuses every stop. Its check of the ISR would then go untested.
 	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
 	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica
 	s.leaveRoomForStop()

@@ -179,7 +179,8 @@ func (r *run) throttle(b *kafkatest.Broker) error {
 	})
 }
 
-// followedBy returns a partition whose second replica is on the given broker, and that partition's preferred leader.
+// followedBy finds a partition in which broker b is the second replica (a follower). It also returns the partition's
+// preferred leader.
 func (r *run) followedBy(b *kafkatest.Broker) (p topicPartition, leader *kafkatest.Broker) {
 	p = topicPartition{r.topics[0].name, (b.ID + 1) % brokers}
 	return p, r.Broker(replicasOf(p.partition, 1)[0])

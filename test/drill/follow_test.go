@@ -11,9 +11,10 @@ import (
 
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill can carry out advisedStep, which comes from coordsvc's advice. The step must be a
-// known remedy that changes the cluster, and each injected fault must be simple enough to repair in one step.
+// canFollow reports whether the drill can carry out this step of coordsvc's advice. The drill can start or restart nodes,
+// or let a broker finish starting. It does so only if every injected fault is in the list "simple" below.
 func (r *run) canFollow(advisedStep step) bool {
+	// A single action, such as starting a broker, can repair each of these faults.
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
 	changesCluster := !slices.Contains([]remedy{otherRemedy, checkZooKeeper, askLonger}, advisedStep.remedy)

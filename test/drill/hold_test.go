@@ -8,8 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A hold makes a proxy hold back one broker's ListGroups responses. ok-to-stop and is-whole wait for that response after
-// they have read the ISRs, so the drill can change an ISR in the middle of a call. The zero value holds nothing back.
+// A hold lets the drill change an ISR in the middle of a call to coordsvc. ok-to-stop and is-whole first read the ISRs,
+// and then wait for ListGroups. The hold stalls them there, by making a proxy delay one broker's ListGroups responses. The
+// zero value delays nothing.
 type hold struct {
 	mu           sync.Mutex
 	target       string

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// finishTime is a grace period after an ISR shrinks, during which coordsvc may still answer SAFE or "healthy". It allows
-// for the delay between coordsvc's last look at the ISRs and the arrival of its answer, which the drill can't measure.
+// finishTime is a grace period after an ISR shrinks, during which coordsvc may still answer SAFE or "healthy". The ISR may
+// have shrunk just after coordsvc read it. The drill can't tell, because it sees only when the answer arrives.
 const finishTime = time.Second
 
 // An isrSample is one reading of a partition's ISR. The drill stops or pauses one of the three brokers, and reads the ISR
@@ -23,11 +23,11 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long the leader had been alone in the ISR at queryTime. For example, if the samples show only the
-// leader from second 5 on, the result for second 8 is 3 seconds.
+// shrunkFor returns how long the ISR had been shrunk at queryTime. Suppose that the ISR shrinks to just the leader at
+// 12:00:05, and stays that way. For a queryTime of 12:00:08, the result is 3 seconds.
 func (h isrHistory) shrunkFor(queryTime time.Time) (age time.Duration) {
-	// The ISR can grow again between two samples, so a sample requested before queryTime says nothing about the ISR at
-	// queryTime. Find the first sample requested at or after queryTime, and walk back from there to where the ISR shrank.
+	// The ISR may have grown again since the last sample before queryTime. So start at the next sample, which must confirm
+	// that the ISR is still shrunk. Then walk back through the earlier samples to find out when it shrank.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(queryTime) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, queryTime.Sub(h[i].received))

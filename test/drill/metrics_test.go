@@ -84,8 +84,8 @@ func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// hiddenFaults finds the metrics that make Kafka look healthier than it is. It returns a description of the
-// mistake for each one.
+// hiddenFaults finds real Kafka faults that coordsvc's metrics fail to show. It returns a map from each wrong metric to a
+// description of what is wrong.
 func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	wrong := map[string]string{}
 	for keyType, topic := range internalTopics {

@@ -35,9 +35,9 @@ func (r *round) requireRefusal(question string, answer verdict) {
 	}
 }
 
-// compareFatesWithoutQuorum checks what ok-to-stop predicts for each partition (its "fate") if broker b stops while the
-// controller quorum is lost. The ISR can't shrink then, so a leader would wait forever for b. The fate must therefore be
-// COMMITS_FAIL for each listed partition that accepts writes and has b as an in-sync follower.
+// compareFatesWithoutQuorum checks the prediction (the "fate") for each partition in an answer of ok-to-stop. Suppose that
+// the controller quorum is lost, and broker b is an in-sync follower of a working partition. If b stops, the ISR can't
+// shrink, so the leader waits forever for b. That partition's fate must therefore be COMMITS_FAIL.
 func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, answer verdict) {
 	var predicted []topicPartition
 	for _, listed := range answer.Partitions {

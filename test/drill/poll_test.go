@@ -83,9 +83,9 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll keeps running ok-to-stop and is-whole in the background, and starts one call per pollInterval. Calls may overlap,
-// so that a stuck call can't make the drill miss the moment when Kafka drops a broker. The returned function stops the
-// polling and waits for all answers.
+// poll keeps running ok-to-stop and is-whole in the background. Suppose that one call is stuck just when Kafka drops a
+// broker from the cluster. To test that moment anyway, poll starts a new call every pollInterval, without waiting for
+// earlier calls. The returned function stops the polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0

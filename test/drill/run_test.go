@@ -83,8 +83,9 @@ func play(s state, c *cluster, p *program, result *result) error {
 	return r.deleteTopics()
 }
 
-// playOutage injects the faults into Kafka and checks coordsvc's answers. If ok-to-stop answered SAFE for any running
-// brokers, the drill tests that by stopping one of them. Finally, it follows coordsvc's advice and repairs the cluster.
+// playOutage injects the faults into Kafka and checks coordsvc's answers. Next, it picks a running broker that ok-to-stop
+// called SAFE, if there is one. It stops that broker to test the answer. Finally, it follows coordsvc's advice and repairs
+// the cluster.
 func (r *run) playOutage() error {
 	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {

@@ -28,11 +28,12 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// To find out whether coordsvc answers from an outdated ISR, the drill needs calls that begin before the fault and
-	// end after the broker is back. Regular polls rarely last that long, so heldCallPoller makes and records a few extra
-	// calls. heldProxies stall those calls by delaying Kafka's ListGroups responses.
+	// heldCallPoller makes and records a few calls that last from before the fault until the broker is back. Regular polls
+	// rarely last that long. These calls read the ISR before it shrinks, so they show whether coordsvc answers from an
+	// outdated ISR.
 	heldCallPoller poller
-	heldProxies    map[caller]*proxy
+	// heldProxies stall the calls of heldCallPoller by delaying Kafka's ListGroups responses.
+	heldProxies map[caller]*proxy
 }
 
 // playTransient keeps calling ok-to-stop and is-whole while a broker is restarted quickly or paused briefly.
@@ -144,10 +145,10 @@ func (f *transientFault) play() error {
 	return nil
 }
 
-// interruptDuringHeldCalls tests whether coordsvc reads the ISR a second time before it answers. First, it starts calls on
-// a healthy cluster, and stalls them by withholding Kafka's responses. Next, it restarts or pauses f.follower. Finally, it
-// releases the calls once the follower is running again, but still out of sync. All brokers respond by then, so only the
-// ISR shows the fault.
+// interruptDuringHeldCalls tests whether coordsvc reads the ISR a second time before it answers. Suppose that a call reads
+// the ISR [1, 2], and then stalls because the drill withholds a Kafka response. The drill restarts or pauses follower 2,
+// so the ISR shrinks to [1]. The drill lets the call continue once broker 2 responds again, but is still out of sync. Only
+// a second look at the ISR can now reveal the fault.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.heldCallPoller.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)

@@ -97,20 +97,21 @@ func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.diagnosis(question, terminal))
 }
 
-// compareRefusal checks an error that "ok-to-stop" returned instead of a verdict. With KRaft, the error must not describe
-// broker b as down while b is starting. With ZooKeeper it may, because coordsvc can't tell that a broker is starting.
+// compareRefusal checks an error that "ok-to-stop" returned instead of a verdict. The error is wrong if it says that a
+// starting broker is down. This rule applies only with KRaft, because coordsvc can't detect a starting broker in a
+// ZooKeeper cluster.
 func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) {
 	if r.isKnownToBeStarting(b.ID) && alreadyDown.MatchString(err.Error()) {
 		r.disagree(question, "%v, but the broker is running, and is loading its logs", err)
 	}
 }
 
-// noteVerdict checks the answer of ok-to-stop for broker b, and saves a SAFE verdict for [run.tryStop] to test later. It
-// expects the same verdict as in a cluster without faults, and returns an error for any other. [run.askInState] then
-// decides whether an injected fault explains the difference.
+// noteVerdict checks the answer of ok-to-stop for broker b. It returns an error if the verdict differs from the one that a
+// cluster without faults would get. [run.askInState] then decides whether an injected fault explains the difference.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
+	// Save a SAFE verdict, so that [run.tryStop] can test it later.
 	if answer.Verdict == "SAFE" {
 		r.mu.Lock()
 		defer r.mu.Unlock()
