@@ -815,7 +815,7 @@ func TestCloseAbortsRequestsInFlightWhenItsContextExpires(t *testing.T) {
 }
 
 // Only the pool's own Metadata request is in flight. Close cancels that request, and has no reason to report an error.
-func TestBackgroundRequestDoesNotMakePoolCloseFail(t *testing.T) {
+func TestClosingThePoolSucceedsDuringAMetadataRefresh(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -361,7 +361,7 @@ func TestPoolDropsBrokersThatAreCutOffFromTheMajority(t *testing.T) {
 
 // A broker's metadata may be stale, so the pool drops a healthy broker only once two brokers omit it from Metadata. Here
 // each of the three brokers omits a different broker, so the pool must keep all three.
-func TestPoolKeepsABrokerThatIsMissingFromOnlyOneBrokersMetadata(t *testing.T) {
+func TestOneBrokerWithStaleMetadataCannotRemoveAnotherFromThePool(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

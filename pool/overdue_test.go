@@ -158,7 +158,7 @@ func TestErrorAboutAStuckRequestSaysHowToRecover(t *testing.T) {
 	}
 }
 
-func TestStuckRequestGivesUpItsConnectionIfThePoolIsFull(t *testing.T) {
+func TestFullPoolReclaimsConnectionsFromStuckRequests(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it

@@ -106,7 +106,7 @@ func TestBootstrapBrokersAreMarkedDownWhileTheyRejectThePassword(t *testing.T) {
 	})
 }
 
-func TestLoginBackoffEndsTwoMinutesAfterABurstOfRejectedLogins(t *testing.T) {
+func TestBurstOfRejectedLoginsDoesNotEscalateTheBackoff(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
 		l.beginPause(int64(second+1) * int64(time.Second))

@@ -409,7 +409,7 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 
 // Every broker returns COORDINATOR_NOT_AVAILABLE for a new group during the group's first 50 ms. That error doesn't mean
 // that the broker is faulty, so each of the three brokers must still get more than a fifth of the lookups.
-func TestBrokerKeepsGettingLookupsAfterBrieflyReturningCoordinatorNotAvailable(t *testing.T) {
+func TestTransientCoordinatorErrorsDoNotDivertLookupsFromABroker(t *testing.T) {
 	t.Parallel()
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var mu sync.Mutex

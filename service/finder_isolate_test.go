@@ -225,7 +225,7 @@ func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 // After two requests for a key go unanswered, the Finder suspects that the key makes brokers hang. It retries such keys
 // separately, which can delay new calls for them. Here the brokers are merely slow, and the response does arrive. The next
 // call for the key must not be delayed.
-func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
+func TestOneSlowLookupDoesNotDelayTheNextLookupOfTheSameKey(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
@@ -264,7 +264,7 @@ func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 
 // The brokers reply in HTTP instead of the Kafka protocol whenever a request contains the key "poison". That key must fail
 // with NOT_A_KAFKA_BROKER. The other keys must succeed, even if the cluster has just one broker.
-func TestOtherKeysSucceedIfOneKeyGetsANonKafkaResponse(t *testing.T) {
+func TestKeyThatTriggersAMalformedResponseDoesNotFailOtherKeys(t *testing.T) {
 	nonsense := kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n"))
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, brokers := range []int{1, 3} {

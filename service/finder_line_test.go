@@ -74,7 +74,7 @@ func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 
 // The Finder suspects a key if the requests that contain it keep getting lost. It then limits the size of that key's batch
 // to [suspicion.atMost] keys. This test sets such limits by hand, and checks that the batches respect them.
-func TestKeysSuspectedOfBreakingRequestsAreSentInSmallerBatches(t *testing.T) {
+func TestRepeatedlyFailingKeysAreLookedUpInSmallerBatches(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost

@@ -95,7 +95,7 @@ func TestExpiredBrokerCertificateIsReportedEvenIfOpenConnectionsStillWork(t *tes
 	})
 }
 
-func TestClusterHealthSummaryReportsThatARenewedBrokerCertificateIsRevoked(t *testing.T) {
+func TestClusterHealthCheckReportsARevokedBrokerCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isRevoked atomic.Bool
 		c := newExpiredCluster(t, &tls.Config{VerifyConnection: func(tls.ConnectionState) error {

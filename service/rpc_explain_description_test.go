@@ -73,7 +73,7 @@ func TestExplainDescribesAGroupAndItsMembers(t *testing.T) {
 	require.Equal(t, "does not exist", many[21].GetDescription().GetSummary())
 }
 
-func TestExplainReportsATransactionsStateAndStartTime(t *testing.T) {
+func TestExplainReportsTheStateAndStartTimeOfATransaction(t *testing.T) {
 	since := time.Date(2026, 11, 30, 9, 26, 15, 0, time.UTC)
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"open", "closed"}, OpenSince: map[string]time.Time{"open": since}})
 	all := explainAll(t, s, coordsvcv1.KeyType_TRANSACTION, "open", "closed", "Closed")

@@ -52,7 +52,7 @@ func reportMissing(topic string, highest kafkawire.Version) func(int32, kafkawir
 	}
 }
 
-func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
+func TestExplainReportsSubscribedTopicsThatAGroupCannotConsume(t *testing.T) {
 	const (
 		classic    = "classic/consumer"
 		leaderless = `gets no records from 2 partitions of topic "sales", which have no working leader`

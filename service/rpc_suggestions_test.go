@@ -36,7 +36,7 @@ func TestExplainDoesNotSuggestAKeyThatTheCallerMayNotSee(t *testing.T) {
 	require.NotContains(t, resp.String(), `team-b-order"`)
 }
 
-func TestExplainSuggestsAKeyTheCallerMaySeeEvenIfForbiddenKeysAreMoreSimilar(t *testing.T) {
+func TestForbiddenKeysDoNotCrowdOutTypoSuggestions(t *testing.T) {
 	groups := []string{"z-billing-dialy"}
 	for team := 'a'; team < 'z'; team++ {
 		groups = append(groups, string(team)+"-billing-daily")

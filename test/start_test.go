@@ -12,7 +12,7 @@ import (
 
 // Memory that packages allocate before main slows the start of every command. If this test fails, the usual cause is a
 // regular expression with a count, such as {1,255}, because regexp compiles that many copies of the repeated part.
-func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
+func TestPackageInitializationUsesLittleMemory(t *testing.T) {
 	t.Parallel()
 	const (
 		maxPerPackage = 1 << 20

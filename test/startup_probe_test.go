@@ -95,7 +95,7 @@ func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	probe.start(t).requireWaitsFor(responses, saysHealthy, 3)
 }
 
-func TestBrokerStartupProbeStopsWaitingIfCoordsvcStaysDown(t *testing.T) {
+func TestStartupProbeEventuallyPassesEvenIfCoordsvcIsDown(t *testing.T) {
 	t.Parallel()
 	const timer = time.Second
 	for name, coordsvc := range map[string]string{

@@ -61,7 +61,7 @@ func TestCommandsDoNotBlameBrokersForTooManyOpenFiles(t *testing.T) {
 	}
 }
 
-func TestDialErrorCountsAsAKafkaOutageForECONNREFUSEDButNotForEMFILE(t *testing.T) {
+func TestTooManyOpenFilesIsNotReportedAsAKafkaOutage(t *testing.T) {
 	for errno, wantOutage := range map[syscall.Errno]bool{syscall.EMFILE: false, syscall.ENFILE: false, syscall.ECONNREFUSED: true} {
 		simulate(t, func(t *testing.T, n network) {
 			s := n.startWithUnreadableQuorum(t, 3)

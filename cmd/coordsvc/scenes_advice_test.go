@@ -112,7 +112,7 @@ func TestHealthCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T
 	}
 }
 
-func TestIgnoringADeadBrokerDoesNotHideItsOfflinePartitions(t *testing.T) {
+func TestIgnoreBrokerFlagDoesNotHideOfflinePartitions(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -131,7 +131,7 @@ func TestIgnoringADeadBrokerDoesNotHideItsOfflinePartitions(t *testing.T) {
 	})
 }
 
-func TestClusterHealthCheckSuggestsATypoIfGivenAnUnknownBrokerID(t *testing.T) {
+func TestClusterHealthCheckWarnsThatAnUnknownBrokerIDMayBeATypo(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -298,7 +298,7 @@ func TestSecretGivenInsteadOfAFilePathIsNotPrinted(t *testing.T) {
 	}
 }
 
-func TestPasswordMistypedAsPartOfAnEnvVarOrFlagNameIsNotPrinted(t *testing.T) {
+func TestPasswordIsNotPrintedIfTheUserOmitsTheEqualsSign(t *testing.T) {
 	for _, separator := range []string{"", ": ", " "} {
 		variable := "COORDSVC_KAFKA_SASL_PASSWORD" + separator + secretStart + secretEnd + "=="
 		output, err := settingsOutput(variable)

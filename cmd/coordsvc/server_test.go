@@ -182,7 +182,7 @@ func TestWatchAndOkToStopKeepPollingAfterATemporaryHTTP404(t *testing.T) {
 	}
 }
 
-func TestCLIChoosesServerOrBrokersFromFlagsThenEnvironmentThenFile(t *testing.T) {
+func TestConnectionFlagsOverrideEnvVarsWhichOverrideTheConfigFile(t *testing.T) {
 	const clusters = "clusters: {eu: {brokers: 'eu:1'}, us: {brokers: 'us:1'}}\n"
 	for _, c := range []struct{ file, env, flags, want string }{
 		{"server: http://file\ncluster: eu", "", "", `server +http://file (?s:.*)cluster +eu (?s:.*)the service \(file`},

@@ -66,7 +66,7 @@ func TestConfigListingIncludesInheritedSettings(t *testing.T) {
 	require.Equal(t, []string{"clusters", "eu.1", "sasl", "username"}, entries[2].Keys())
 }
 
-func TestClusterDefinedInTheKafkaSectionIsListedBeforeNamedClusters(t *testing.T) {
+func TestDefaultClusterComesFirstAmongTheConfiguredClusters(t *testing.T) {
 	path := writeFile(t, "kafka: {brokers: 'a:1', tls: {enabled: true}}\nclusters: {b: {brokers: 'b:1', tls: {enabled: no}}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)

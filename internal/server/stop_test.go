@@ -241,7 +241,7 @@ func TestHealthWatchStreamsAreLimitedPerConnection(t *testing.T) {
 
 // Anyone can open a health check and never send its request message. Such calls must not hold memory for long, or delay the
 // shutdown.
-func TestServerLimitsTheNumberAndDurationOfStalledGRPCHealthChecks(t *testing.T) {
+func TestClientsCannotTieUpTheServerWithUnfinishedGRPCHealthChecks(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout, c.DrainTimeout = 1500*time.Millisecond, 15*time.Second })
 	open := func() grpc.ClientStream {

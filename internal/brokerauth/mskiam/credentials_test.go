@@ -267,7 +267,7 @@ func TestOnlyTemporarySTSErrorsCountAsOutages(t *testing.T) {
 
 // Two logins wait for the same STS response, and one of them times out. The other login must still succeed when the
 // response arrives, and STS must get only one request.
-func TestLoginKeepsWaitingForSTSAfterAnotherLoginTimesOut(t *testing.T) {
+func TestTimeoutOfOneLoginDoesNotFailAConcurrentLogin(t *testing.T) {
 	aws := startFakeAWS(t)
 	aws.hold = make(chan struct{})
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))

@@ -136,7 +136,7 @@ func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T)
 
 // Kafka rejects DescribeTransactions for the empty transactional id even if the coordinator is healthy. Explain must still
 // report Serving for the empty id, and for another id in the same partition.
-func TestExplainReportsNoProblemForAnEmptyTransactionalID(t *testing.T) {
+func TestExplainAcceptsTheEmptyStringAsATransactionalID(t *testing.T) {
 	s := newFakeCluster(t)
 	s.topics[1].Name = "__transaction_state"
 	for _, stub := range s.stubs {

@@ -93,7 +93,7 @@ func TestLeaderThatLacksAListenerIsNotMistakenForDead(t *testing.T) {
 }
 
 // Metadata responses before v5 have no field for offline replicas.
-func TestReplicaCountsAsOfflineIfAPreV5MetadataResponseOmitsItsBroker(t *testing.T) {
+func TestOfflineReplicasAreDetectedOnOldKafkaVersions(t *testing.T) {
 	p := readPartition(t, 2, kafkawire.MetadataPartition{Leader: 1, Replicas: []int32{2, 1, 3}, ISR: []int32{1}}, 1, 3)
 	require.Equal(t, []int32{2}, p.Offline)
 	require.Equal(t, []int32{2, 3}, p.Lagging())

@@ -38,7 +38,7 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 // Suppose that a call holds 10 of the 80 available bytes, and asks for 75 more. If the call is alone, a retry would again
 // need 85 bytes. So the error is permanent (Need > Max). If other calls hold memory too, only the new request counts.
 // Asking for 75 is then worth a retry, but asking for 81 is not.
-func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
+func TestMemoryLimitErrorTellsWhetherARetryCouldSucceed(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
 		isFinal      bool

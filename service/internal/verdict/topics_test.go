@@ -236,7 +236,7 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 
 // Suppose that a topic lives on brokers 2 and 3, and the user wants to stop both. Adding --ignore-topic would let the
 // topic go offline needlessly. So the advice must be to stop fewer brokers, with no mention of --ignore flags.
-func TestOkToStopAdvisesStoppingFewerBrokersInsteadOfAddingIgnoreFlags(t *testing.T) {
+func TestOkToStopAdvisesStoppingFewerBrokersAtOnce(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
 	for name, c := range map[string]struct {
@@ -314,7 +314,7 @@ func TestOkToStopListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
-func TestAdviceNeverPutsAnUnsafeTopicNameInACommand(t *testing.T) {
+func TestTopicNamesCannotInjectShellCodeIntoSuggestedCommands(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
