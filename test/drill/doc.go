@@ -21,11 +21,11 @@
 //
 // # States
 //
-// The drill calls each test scenario a "state". A seed selects the state's Kafka version, replication factors,
-// min.insync.replicas values and faults. The printed state uses the letters A, B and C for the three brokers. The broker
-// that is also the active controller gets the letter A. With a dedicated controller, broker 1 gets that letter.
+// A seed selects the state's Kafka version, replication factors, min.insync.replicas values and faults. The printed state
+// uses the letters A, B and C for the three brokers. The broker that is also the active controller gets the letter A. With
+// a dedicated controller, broker 1 gets that letter.
 //
-// Out of ten seeds:
+// The seed's last digit selects the scenario:
 //
 //   - Seeds that end in 8 or 9 cause a random outage. Examples are a dead broker, a failed disk or a lost quorum. Two
 //     faults may happen together.
