@@ -56,8 +56,8 @@ package pool
 //	alive.go        pings before requests, and replaces connections that a firewall has silently dropped
 //	lanes.go        queues requests that can block a broker thread; overdue.go handles those that get no response
 //	quota.go        waits while a client quota throttles a connection, and mentions the quota in timeout errors
-//	lost_lookup.go  after a lookup gets no response, the pool holds back requests that need ZooKeeper; this file
-//	                lets a caller release them once it knows that the lookup isn't blocking a broker thread
+//	lost_lookup.go  lets a caller release the ZooKeeper requests that the pool holds back after an unanswered lookup,
+//	                once the caller knows that the lookup isn't blocking a broker thread
 //
 // These files discover the brokers and track their health:
 //
@@ -75,7 +75,6 @@ package pool
 // The fields of a Cluster and their lock are in state.go. The status reports for operators are in status.go. Package
 // internal/kafkaconn implements a single connection. Never dial while holding the pool's lock, because a dial can take
 // that lock through the callback [kafkaconn.Config.Check].
-//
 //
 // Dials belong to the pool, and not to the callers that wait for them. If a caller is canceled, the dial that it caused
 // continues. A free connection goes to the first waiting caller that can use it, no matter who caused the dial.

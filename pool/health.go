@@ -11,7 +11,6 @@ import (
 // Checks such as [Cluster.CheckCertificates] may still dial. The table below gives the reaction to each problem, and its
 // duration. An indented row is a special case of the row above.
 //
-//
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
 //	a dial failed                             no dial                      after 0.1 s, 0.2 s, ... 1 s
@@ -35,11 +34,11 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// The table's row about failed lookups covers all requests from the pool's callers, not only FindCoordinator. But three kinds of failure don't count as failed lookups, because they say little about the broker's health:
+// The table's row about failed lookups covers all requests from the pool's callers, not only FindCoordinator. But three
+// kinds of failure don't count as failed lookups, because they say little about the broker's health:
 //   - The cause is on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
 //   - The connection closes, but a proxy that forbids the API may have closed it (see mayBeBlocked).
 //   - A request that can be slow on healthy brokers times out or gets an invalid response (see kinds.go).
-//
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
 // up to the last value, and has up to 20% jitter.
