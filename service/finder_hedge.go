@@ -15,13 +15,13 @@ import "time"
 //   - Otherwise the Finder is more patient, and hedges when the least urgent call has used half of its remaining time.
 //     It waits at least 1 s, but never longer than RequestTimeout.
 //
-// Hedging doesn't cancel the original request, because its response may still arrive first. Suppose that two waiting calls
-// have 2 s and 4 s left. The original request then stays open for up to 4 s. This time is raised to at least minExchange,
-// and then capped at RequestTimeout.
-//
 // For example, suppose that a call has a timeout of 5 s, and the cluster has several brokers. If the first broker is
 // completely silent, the keys go to another broker after 1 s (maxHedge). If the first broker still answers other requests,
 // the Finder waits 2.5 s, half of the timeout.
+//
+// Hedging doesn't cancel the original request, because its response may still arrive first. Suppose that two waiting calls
+// have 2 s and 4 s left. The original request then stays open for up to 4 s. This time is raised to at least minExchange,
+// and then capped at RequestTimeout.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
