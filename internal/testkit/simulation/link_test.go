@@ -15,9 +15,9 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - Suppose that a connection keeps failing. The backoff (at least 80, 160, 320 and 640 ms) allows at most 5 attempts
-//     in a second. Negotiating API versions can take 3 dials per attempt. So allow 5*3 dials for each connection that
-//     the pool may open in parallel.
+//   - Allow 5*3 dials for each connection that the pool may open in parallel. If a connection keeps failing, the backoff
+//     (at least 80, 160, 320 and 640 ms) allows at most 5 attempts in a second. Negotiating API versions can take 3 dials
+//     per attempt.
 //   - Allow dials to replace the lookup connections that were closed in the last second (lostConnections).
 //   - Allow a flat 15 dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lostConnections int) int {
