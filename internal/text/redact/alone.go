@@ -58,8 +58,8 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// A value that clearly names a file, such as ca.pem or /etc/kafka/token, is shown even if the file doesn't exist. [Text]
-// still removes any secrets that it recognizes.
+// However, a value that clearly names a file, such as ca.pem or /etc/kafka/token, is shown even if the file doesn't exist.
+// [Text] still removes any secrets that it recognizes.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
