@@ -62,7 +62,7 @@ type api struct {
 	flexible Version      // the first flexible version (KIP-482)
 }
 
-// apis lists every API that the package supports, with its versions. Some ranges differ from Kafka's on purpose.
+// apis lists every API that the package supports, with its versions.
 //
 // Metadata stops at v12. Apache Kafka 4.4 has v13, but that only adds a top-level error code for REBOOTSTRAP_REQUIRED.
 // SaslHandshake stops at v1, because Kafka will never add a later version (KAFKA-9577).
