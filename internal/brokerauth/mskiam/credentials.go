@@ -76,7 +76,7 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 }
 
 // requestTimeout limits each request to AWS, because the SDK has no timeout of its own. All new broker connections wait
-// for the same request for credentials, so one that hangs would block them all. Tests shorten it.
+// for the same request for credentials. If that request hung, it would block them all. Tests shorten it.
 var requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
