@@ -30,7 +30,7 @@ var (
 	columnUnderReplicated = mark{info, "Under-replicated"}
 	columnHealthy         = mark{fine, "Healthy"}
 
-	// columnKinds lists the kinds of columns in the order of the legend.
+	// columnKinds lists the states that a partition's column in the chart can show, in the order of the legend.
 	columnKinds = []mark{columnUnavailable, columnCommitsFail, stateNotChecked, columnUnderReplicated, columnHealthy}
 )
 
