@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes returns layouts for [Scene], keyed by name. They simulate clusters whose Metadata response is misleading, for
-// example because it hides a fault.
+// sickScenes returns layouts for [Scene], keyed by name. They simulate states that the list of brokers alone doesn't
+// explain, such as a failed disk or a lost controller quorum.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}
