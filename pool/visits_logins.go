@@ -25,7 +25,8 @@ const (
 	// with the same account, and together they could reach five failures. So this wait exceeds the 30 minutes
 	// after which the count resets.
 	secondLoginPause = 32 * time.Minute
-	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool waits this long in three cases (see [logins.beginPause]):
+	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool
+	// waits this long in three cases (see [logins.beginPause]):
 	//   - The login is still refused after the two shorter pauses.
 	//   - No login at this address has ever worked.
 	//   - The refusal came from a token endpoint, a KDC or AWS.
