@@ -45,7 +45,7 @@ func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)
 
-	// Don't retry with SASL, because that would repeat the login. Don't retry a broker that was already failing either, so
-	// that a real outage is reported quickly.
+	// If SASL is configured, don't retry, because that would repeat the login. Don't retry a broker that was already failing
+	// either, so that a real outage is reported quickly.
 	return wasLost && d.cfg.SASL == nil && !d.failing.Load()
 }
