@@ -189,8 +189,8 @@ func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string
 }
 
 // readFromZooKeeper is like readFromKRaft, but sends one request at a time, because a request blocks one of the broker's
-// threads until ZooKeeper responds. It starts with firstFromZooKeeper topics per request, and asks for more, up to
-// topicsPerRequest, while the responses are quick.
+// threads until ZooKeeper responds. It starts with firstFromZooKeeper topics per request. Quick responses raise that
+// number, up to topicsPerRequest, and slow ones lower it.
 func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []string) error {
 	size := firstFromZooKeeper
 	for len(topics) > 0 {

@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Count holds the number of keys in each partition of one internal topic. It covers only the partitions whose leaders
-// coordsvc asked for their keys.
+// A Count holds the number of keys in each partition of one internal topic. A partition is counted only if coordsvc asked
+// its leader to list the keys.
 type Count struct {
 	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
