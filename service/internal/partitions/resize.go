@@ -5,8 +5,8 @@ import "github.com/coordsvc/coordsvc/kafkawire"
 // This file has the messages about an internal topic whose partition count changed while the brokers were running. The
 // commands "explain", "ok-to-stop" and "is-whole" all use these messages, so that their advice is consistent.
 
-// RestartCost says what a broker restart would break after partitions were added to the internal topic for key type t. The
-// result is a clause for use in a warning.
+// RestartCost returns a clause for the warning that the internal topic for key type t has gained partitions. The clause
+// says what restarting a broker would now break.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
