@@ -190,7 +190,7 @@ func TestOAuthOptionsInTheJAASConfigChooseTheGrantType(t *testing.T) {
 	}
 }
 
-func TestEnvVarsAreAFallbackForMissingOAuthSettings(t *testing.T) {
+func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
 	f := newTestDir(t)
 	endpoint := httptest.NewServer(http.HandlerFunc(echoTokenEndpoint))
 	defer endpoint.Close()
