@@ -205,7 +205,7 @@ func TestLogSaysToStartKafkaOnlyWhenAllBrokersAreDown(t *testing.T) {
 	})
 }
 
-func TestPoolDoesNotRedialABootstrapAddressThatRejectedItsLogin(t *testing.T) {
+func TestPoolPausesDialsToABootstrapAddressThatRejectedItsLogin(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		member := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		member.RequireSASL(&kafkatest.SASL{Users: testUsers()})

@@ -65,7 +65,7 @@ func TestLowPriorityCallerWaitsForAConnectionUntilItsDeadline(t *testing.T) {
 	})
 }
 
-func TestLookupTakesTheOnlyConnectionFromALowPriorityCaller(t *testing.T) {
+func TestLookupPreemptsALowPriorityCallerThatHoldsTheOnlyConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
