@@ -57,7 +57,8 @@ func TestLookupBatchOmitsKeysAlreadySentToTheSameBroker(t *testing.T) {
 	require.Equal(t, []string{"short-1"}, n.takeKeys(10, "b:1"))
 }
 
-// Copying the queue for each batch would allocate 9 GB for 64 calls of 10,000 keys.
+// If each batch copied the rest of the queue, allocations would grow with the square of its length. For 64 calls of 10,000
+// keys, that would be 9 GB.
 func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 	const keys, most = 100_000, 500
 	n := newLine(0, keys)
