@@ -31,9 +31,8 @@ type release struct {
 	// brokers is the number of brokers to start (default 1), and bulk is the number of keys in a large call (default
 	// 1,000).
 	brokers, bulk int
-	// stopsBroker makes TestKafkaLookups also test lookups while a broker stops (see [manyKeysWhileBrokerStops]). It is
-	// false for Kafka 2.4.1 and 4.4.0, because another test already covers that case there:
-	// TestKafkaElectsTheLeadersThatOkToStopPredicted.
+	// stopsBroker makes TestKafkaLookups also test lookups while a broker stops (see [manyKeysWhileBrokerStops]). For Kafka
+	// 2.4.1 and 4.4.0, TestKafkaElectsTheLeadersThatOkToStopPredicted covers that case instead.
 	stopsBroker bool
 	// partitions is the partition count of each internal topic. Zero means kafkatest.FewPartitions.
 	partitions int
