@@ -13,7 +13,7 @@ import (
 // recoveryTimeout is how long coordsvc may take to report a healthy cluster again after the faults are repaired.
 const recoveryTimeout = 2 * time.Minute
 
-// A run is the test of one scenario (see [state]). It tracks which faults are active.
+// A run is one execution of the scenario that its embedded [state] describes. It tracks which faults are active.
 type run struct {
 	state
 	*cluster
