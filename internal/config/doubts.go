@@ -9,19 +9,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// warnAboutValue adds a warning if the value of a text setting looks like a mistake, such as a ${VARIABLE} that was
-// never expanded. v is the raw value that has just been assigned to the setting.
+// warnAboutValue adds a warning if the value of a setting looks like a mistake, such as a ${VARIABLE} that was never
+// expanded. v is the raw value that has just been assigned to the setting.
 func (l *Loaded) warnAboutValue(s *Setting, v located) {
-	value, isText := s.field(&l.Settings).(*string)
-	if !isText || l.Cluster != "" && v.origin.Source == SourceFlag { // don't repeat a flag's warning for each named cluster
+	if l.Cluster != "" && v.origin.Source == SourceFlag { // don't repeat a flag's warning for each named cluster
 		return
 	}
 
+	value, isText := s.field(&l.Settings).(*string)
 	doubt := ""
 	switch {
 	case v.origin.Source == SourceProperties: // package clientfile has already checked the value
-	case v.value.firstLine != "" && !s.Secret:
+	case s.beforeStrayLine(v.value) != "" && !s.Secret:
 		doubt = continuesOnNextLine
+	case !isText: // the other checks apply only to text
 	case s.isPath():
 		doubt = spelling.PathDoubt(*value)
 	case !s.Secret && s.Limit.Syntax != "URL" && redact.Needed(*value):
@@ -29,7 +30,7 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	default:
 		doubt = spelling.Doubt(*value)
 	}
-	if doubt == "" && holdsOneSecret(s.Path) && *value != l.Kafka.PropertiesFile {
+	if doubt == "" && isText && holdsOneSecret(s.Path) && *value != l.Kafka.PropertiesFile {
 		doubt = doubtAboutFile(*value)
 	}
 

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -194,7 +195,7 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 	case nil, *ast.NullNode:
 		return // a key without a value counts as not set
 	case *ast.SequenceNode:
-		items := make([]string, 0, len(n.Values))
+		list := raw{items: make([]string, 0, len(n.Values))}
 		for _, entry := range n.Values {
 			entry = plainyaml.WithoutComment(entry)
 			if _, null := entry.(*ast.NullNode); null || entry == nil {
@@ -205,17 +206,22 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 				r.mistake(s.Path, plainyaml.Line(entry), "an entry of the list is not a plain value; if it is meant to be one, put it in quotes")
 				return
 			}
-			items = append(items, text)
+
+			if lines := plainyaml.Lines(entry); lines != nil && list.lines == nil {
+				lines[0] = strings.Join(slices.Concat(list.items, lines[:1]), ",")
+				list.lines = lines
+			}
+			list.items = append(list.items, text)
 		}
 
-		r.addValue(s, line, raw{items: items})
+		r.addValue(s, line, list)
 	default:
 		text, ok := plainyaml.Text(node)
 		if !ok {
 			r.mistake(s.Path, line, "must be a plain %s value, not a group, an anchor or a tag", s.Type())
 			return
 		}
-		r.addValue(s, line, raw{text: text, firstLine: plainyaml.FirstOfLines(node)})
+		r.addValue(s, line, raw{text: text, lines: plainyaml.Lines(node)})
 	}
 }
 

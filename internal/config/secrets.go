@@ -29,9 +29,9 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 	const hidden = "; it is not shown, because it may contain a secret"
 	marked := redact.Needed(text) || strings.ContainsAny(text, marks)
 	switch {
-	case !strings.Contains(err.Error(), `"`), !marked && !redact.IsRandom(text) && value.firstLine == "":
+	case !strings.Contains(err.Error(), `"`), !marked && !redact.IsRandom(text) && value.lines == nil:
 		return err
-	case !marked && value.firstLine != "" && s.Type() != "list":
+	case !marked && value.lines != nil && s.Type() != "list":
 		return errors.New(continuesOnNextLine)
 	case (s.Path != brokersSetting || !marked) && s.Limit.String() != "":
 		return errors.New("the value is not valid (" + s.Type() + ": " + s.Limit.String() + ")" + hidden)
@@ -104,7 +104,7 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // overwrites the setting with redacted text that errors can safely show.
 //
 // A user may put a secret on a line of its own and indent it too far, so that YAML appends it to the unquoted value above.
-// For a text setting, hideSecret therefore makes [Loaded.Entries] show only the value's first line.
+// hideSecret therefore makes [Loaded.Entries] show the value only up to that line.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)
@@ -115,7 +115,27 @@ func (l *Loaded) hideSecret(s *Setting, v located) {
 	if isFile {
 		*value = redact.Path(*value)
 	}
-	if isText && v.value.firstLine != "" {
-		l.shown[s.Path] = v.value.firstLine + " " + Redacted
+
+	if start := s.beforeStrayLine(v.value); start != "" {
+		l.shown[s.Path] = start + " " + Redacted
 	}
+}
+
+// beforeStrayLine returns the part of a value that comes before its first stray line, or "" if no line is stray. A stray
+// line continues an unquoted value, and may be a secret that was indented too far. A line that begins a new entry of a list
+// is not stray, because users wrap long lists on purpose.
+func (s *Setting) beforeStrayLine(value raw) string {
+	separators := ""
+	if s.Type() == "list" {
+		separators = "," + s.Limit.separators
+	}
+
+	for i := 1; i < len(value.lines); i++ {
+		above, line := value.lines[i-1], value.lines[i]
+		atBreak := above[len(above)-1:] + " " + line[:1] // YAML replaces the line break with a space
+		if !strings.ContainsAny(atBreak, separators) {
+			return strings.Join(value.lines[:i], "")
+		}
+	}
+	return ""
 }

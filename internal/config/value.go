@@ -15,9 +15,10 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// If a secret is on a line of its own and is indented too far, YAML appends it to the unquoted value above. So only the
-	// first line of an unquoted multi-line value is safe to show. firstLine holds that line, and is "" for any other value.
-	firstLine string
+	// lines has the lines of an unquoted value that spans several lines, and is nil for any other value. The later lines may
+	// be unsafe to show (see [Setting.beforeStrayLine]). For a YAML list, lines describes the first such entry, and the
+	// entries above it are added to the start of its first line.
+	lines []string
 }
 
 // Type returns the type of the setting: text, boolean, integer, number, size, duration or list.

@@ -135,16 +135,25 @@ func Text(node ast.Node) (string, bool) {
 	}
 }
 
-// FirstOfLines returns the first line of an unquoted value that spans several lines. For any other node it returns "".
-func FirstOfLines(node ast.Node) string {
+// Lines returns the non-empty lines of an unquoted value that spans several lines, without their indentation. For any other
+// node it returns nil.
+func Lines(node ast.Node) []string {
 	n, ok := node.(*ast.StringNode)
 	if !ok || n.Token.Type != token.StringType {
-		return ""
+		return nil
 	}
-	if first, _, several := strings.Cut(strings.TrimSpace(n.Token.Origin), "\n"); several && strings.TrimSpace(first) != n.Value {
-		return strings.TrimSpace(first)
+
+	var lines []string
+	for line := range strings.Lines(n.Token.Origin) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
 	}
-	return ""
+
+	if len(lines) < 2 || lines[0] == n.Value {
+		return nil
+	}
+	return lines
 }
 
 // rejoinAtColon works around a bug in the parser. In a list inside braces, such as {brokers: [kafka-1:9092]}, the parser
