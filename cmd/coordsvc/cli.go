@@ -142,8 +142,9 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. Settings flags, such as --kafka-brokers, are numerous enough to slow
-// kong down. So if the command line begins with a command that takes those flags, newCLI adds them only to that command.
+// newCLI returns the command definitions for kong. There are so many flags for settings, such as
+// --kafka-brokers, that they slow kong down. So if words (the command line) begins with a command that takes
+// them, newCLI adds them only to that command.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
@@ -296,8 +297,8 @@ type settingsFlags struct {
 // settingsFile is the value of the flag --config: the path of the settings file.
 type settingsFile string
 
-// UnmarshalText rejects an empty file name. A script passes an empty name if its variable is unset, and coordsvc would
-// then silently run without the file.
+// UnmarshalText rejects an empty file name, which a script passes by accident if a shell variable is unset. Without this
+// check, coordsvc would silently run without the file.
 func (f *settingsFile) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("names no file")
@@ -312,8 +313,8 @@ func newSettingsFlags(sections ...string) settingsFlags {
 	return settingsFlags{Flags: flags.Fields(), flags: flags, listens: len(sections) == 0 || slices.Contains(sections, "http")}
 }
 
-// load reads the settings from the flags, the environment and the settings file. The trailing arguments name the settings
-// that must have a value. The error lists all the mistakes that were found.
+// load reads the settings from the flags, the environment and the settings file. The settings named in require must have a
+// value. The error lists all the mistakes that were found.
 func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded, error) {
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,
 		Environ: inv.environ, Flags: f.flags, Listens: f.listens, Require: require, Ignore: f.ignore})

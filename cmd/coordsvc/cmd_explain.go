@@ -73,8 +73,8 @@ func (c *explainCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// lacksDetails reports whether a group has members, but the result lists none of them. If a call has too many keys, the
-// service omits each group's member list, and shortens its topic list to one topic.
+// lacksDetails reports whether the service has left out a group's details, as it does if a call has too many keys. Such a
+// result has a member count, but no member list.
 func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	d := result.GetExplanation().GetDescription()
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0

@@ -50,7 +50,7 @@ func (c *keysCmd) Run(inv *invocation) error {
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
 		// If a node id was rejected, tell the user that the mistake is in --broker. The shared helper lookupFailure can't add
-		// this hint. Other commands, such as "ok-to-stop 2", take node ids without a flag.
+		// this hint, because it also serves commands that take node ids without a flag, such as "ok-to-stop 2".
 		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}

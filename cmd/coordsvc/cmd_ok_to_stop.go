@@ -143,8 +143,8 @@ func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 	}
 }
 
-// keysText formats n, the number of keys of type t. A complete count is a plain number. An incomplete count appears as
-// "15+" instead of "15", and as "-" instead of "0".
+// keysText formats n, the number of keys of type t. If o says that coordsvc could not count all keys of that type, n may
+// be too low. It then appears as "15+" instead of "15", or as "-" instead of "0".
 func keysText(o *coordsvcv1.StopOutcome, t coordsvcv1.KeyType, n uint32) string {
 	return countText(n, slices.Contains(o.GetNotCounted(), t))
 }

@@ -99,8 +99,8 @@ type watcher struct {
 type watched struct {
 	outcome string // the coordinator, or the error's reason
 	warned  bool
-	// superseded is true if a failed call has made the last line printed for this key out of date. The watcher then prints
-	// the key's next result even if it is unchanged, so that the user sees the outage end.
+	// superseded is true if the watcher has reported a failed call since it last printed a result for this key. It then
+	// prints the key's next result even if it is unchanged, so that the user sees the outage end.
 	superseded bool
 }
 
@@ -151,8 +151,8 @@ func (w *watcher) run(ctx context.Context, stableFor time.Duration) error {
 	}
 }
 
-// resultWhenWaitEnds returns the command's result when --wait expires, or after Ctrl-C. With --until-stable, that is
-// always a failure. Without it, the command succeeds if the last call found a coordinator for every key.
+// resultWhenWaitEnds returns the command's result when --wait expires, or after Ctrl-C. With --until-stable, the command
+// fails in both cases. Without that flag, it succeeds if the last call found a coordinator for every key.
 func (w *watcher) resultWhenWaitEnds(stableFor time.Duration) error {
 	switch {
 	case !w.called:
@@ -171,8 +171,8 @@ func (w *watcher) resultWhenWaitEnds(stableFor time.Duration) error {
 // show prints a key's result if it has changed, or if the previous call failed. It returns true if the key has a new
 // coordinator or a new error. If only the warning has changed, show prints the result but returns false.
 //
-// A lookup that times out or reports NOT_CHECKED doesn't mean that anything has changed in Kafka. Such a result is printed
-// only if it is the first one for its key.
+// A lookup that fails with a timeout, or fails with the finding NOT_CHECKED, doesn't show that anything has changed in
+// Kafka. Such a result is printed only if nothing has been printed for its key yet.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

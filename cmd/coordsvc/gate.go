@@ -188,8 +188,8 @@ func mayBeMomentary(a gateAnswer) bool {
 	})
 }
 
-// finishGate prints the result of ok-to-stop or is-whole. If the check failed, it returns an error that sets the exit
-// code. The callback, which may be nil, prints more details below the summary.
+// finishGate prints the result of ok-to-stop or is-whole. If the verdict is not good, it returns an error that sets the
+// exit code. The callback, which may be nil, prints more details below the summary.
 func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
 	var err error
 	if format == "json" {

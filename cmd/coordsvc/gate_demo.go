@@ -12,17 +12,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// rejectForgottenDemo returns an error if the answer comes from "coordsvc demo", but the user probably meant another
-// cluster that the settings name. The demo tells users to export COORDSVC_SERVER. If they forget to unset that variable, a
-// script could find the simulated brokers healthy, and then restart real ones.
+// rejectForgottenDemo returns an error if the verdict comes from "coordsvc demo", but the user probably meant another
+// cluster, which is configured in the settings. The demo tells users to export COORDSVC_SERVER. If they forget to unset
+// that variable, a script could find the simulated brokers healthy, and then restart real ones.
 func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
 	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
 		return nil
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// The user has typed the demo's address after --server, so they probably do want the demo. A real cluster in the
-	// settings file is then no reason to fail. Only brokers set in an environment variable still suggest a mistake.
+	// If the user typed the demo's address after --server, they probably do want the demo, even if the settings file names a
+	// real cluster. So suspect that they meant another cluster only if an environment variable lists brokers.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
@@ -51,9 +51,10 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the command could be using the demo's address by accident. Suppose that a user exports
-// COORDSVC_SERVER, as the demo suggests, and forgets to unset it. Later commands then still go to the demo. The check
-// covers every service URL, and broker addresses from an environment variable.
+// mayBeLeftOver reports whether the command's address could be left over from an earlier demo. For example, a user may
+// export COORDSVC_SERVER, as the demo suggests, and forget to unset it. The result is true for any command that calls a
+// coordsvc service. For a command that connects to Kafka directly, it is true if kafka.brokers comes from an environment
+// variable and no cluster was selected by name.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

@@ -122,8 +122,8 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 	return keys, nil
 }
 
-// place returns a prefix for a message about the key, such as "line 3 of standard input: ". It returns "" for an
-// argument.
+// place returns a prefix for a message about the key, such as "line 3 of standard input: ". It returns "" if the key came
+// from the command line.
 func (k askedKey) place() string {
 	if k.line == 0 {
 		return ""

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the gaps, which are the things that coordsvc could not check. Older versions of the service send
-// that list only as plain text, in notSeen, so printNotSeen falls back to notSeen if there are no gaps.
+// printNotSeen prints what coordsvc could not check. That list is normally in gaps. Older versions of the service send it
+// only as plain text, so printNotSeen prints notSeen if the argument gaps is empty.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)
@@ -113,9 +113,9 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the command for fixing this gap adds an ACL for "*". Suppose that clients can use a topic
-// only because it has no ACL (allow.everyone.if.no.acl.found=true). An ACL for the topic "*" gives every topic an ACL, so
-// those clients lose access. Code that prints the command must therefore add a warning, such as the gap's Cause.
+// mayLockOut reports whether the command that fixes this gap adds an ACL for "*". Such a command must be printed with a
+// warning, because it can lock clients out: with allow.everyone.if.no.acl.found=true, a topic is open to everyone only
+// while no ACL matches it.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
