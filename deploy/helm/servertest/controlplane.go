@@ -18,7 +18,8 @@ import (
 // repository is the path from this package to the root of the repository.
 const repository = "../../.."
 
-// controlPlane is a running Kubernetes control plane, whose programs are plain processes.
+// controlPlane is a running Kubernetes control plane. Its components, such as kube-apiserver, run as local processes
+// rather than in containers.
 type controlPlane struct {
 	programs  string // the directory with kube-apiserver and the other binaries
 	dir       string // the directory for keys, data and logs

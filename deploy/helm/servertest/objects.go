@@ -67,7 +67,7 @@ type watch struct {
 	most   int             // the highest number of Pods that existed at once, ready or not
 }
 
-// watchPods starts a watch, and waits until it has seen all Pods ready. The last argument is the expected number of Pods.
+// watchPods starts a watch, and waits until it has seen every Pod ready. The argument all is the number of Pods to expect.
 func (c *controlPlane) watchPods(ctx context.Context, namespace, labels string, all int) (*watch, error) {
 	w := &watch{plane: c, pods: map[string]bool{}, done: make(chan struct{}), fewest: -1}
 	w.cmd = exec.CommandContext(ctx, filepath.Join(c.programs, "kubectl"), "--kubeconfig", c.kubeconfig(), "-n", namespace,
@@ -120,9 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// awaitReadyAtMost waits for delayed Pod events. Suppose that a test deletes one of three ready Pods, and passes 2 as
-// maxReady. The watch first sees three ready Pods, and learns of the deletion later. The call returns once the count has
-// dropped to 2 or less, or fails after 30 seconds.
+// awaitReadyAtMost waits until the watch has seen the number of ready Pods drop to maxReady or less, and fails after 30
+// seconds. A test needs this after it deletes a Pod, because the watch learns of the deletion with a delay.
 func (w *watch) awaitReadyAtMost(ctx context.Context, maxReady int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
