@@ -40,8 +40,8 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	// A script acts on the command's result only after the command exits. A hung broker could delay the exit, and the
-	// cluster might change in the meantime. So wait only briefly for the connections to close.
+	// A script can act on the command's result only after the command exits. If a hung broker delayed the exit, the result
+	// could be out of date by then. So wait only briefly for the connections to close.
 	const briefly = 100 * time.Millisecond
 	d.instance.close(briefly)
 }
@@ -50,9 +50,9 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many default dial timeouts must fit into a command's timeout. Connecting to a silent broker
-// can use up three. coordsvc tries two versions of ApiVersions, and then Metadata, in case the broker runs Kafka 0.9.0.
-// That release never answers ApiVersions. The fourth dial timeout leaves time to report the failure.
+// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout, unless the user has set
+// kafka.dial-timeout. A silent broker can use up three dial timeouts: two for ApiVersions, and one for Metadata. The
+// fourth dial timeout leaves time to report the failure.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adapts the other timeouts in the settings to the time that a CLI command may take (lookup.default-timeout).

@@ -13,8 +13,8 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent caps the GC percentage (GOGC) at 400. Suppose that the heap is tiny. Go still lets it grow to 4 MiB at
-	// 100%, and to 16 MiB at 400%. heapRoom asks for only 16 MiB, so a higher percentage would waste memory.
+	// maxGCPercent caps GOGC at 400. Go lets a small heap grow to a minimum size before it collects: 4 MiB with GOGC=100,
+	// and 16 MiB with GOGC=400. Since 16 MiB already equals heapRoom, a higher GOGC would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 

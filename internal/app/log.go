@@ -28,8 +28,9 @@ func newLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// A ServiceLog is the log of a running service. The service logs every call, so lines that follow each other quickly are
-// combined into one write. If nothing is reading the output, the log blocks for logStuckAfter, and then drops lines.
+// A ServiceLog is the log of a running service. The service logs every call, so the log saves system calls by combining
+// lines that follow each other quickly into one write. If nothing is reading the output, logging may block for up to
+// logStuckAfter. After that, the log drops lines instead of blocking.
 type ServiceLog struct {
 	*slog.Logger
 

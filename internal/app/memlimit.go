@@ -14,8 +14,9 @@ import (
 // count, such as kernel stacks, socket buffers and the program's code.
 const heapShare = 0.9
 
-// outsideHeap is how many bytes of a container's memory we try to leave for things that Go doesn't count. heapShare
-// already leaves 10%. But that is too little in a small container, because the program's code has a fixed size.
+// outsideHeap is the minimum number of bytes that we try to leave in a container for memory that Go doesn't count. The 10%
+// that heapShare leaves is too little in a small container, because the program's code takes the same space in a container
+// of any size.
 const outsideHeap = 32 << 20
 
 // heapLimit returns the GOMEMLIMIT for a container with the given memory limit. Both are in bytes. Go gets at least half
