@@ -9,6 +9,6 @@
 //	bearer token  A token from the token file (tokens.go), or a JWT from an OIDC issuer (oidc.go,
 //	              keys.go, jwks.go). If both are configured, either kind is accepted.
 //
-// Each layer gives the caller the names that it finds, such as cert:orders.example, cert:spiffe://prod.example/orders,
+// Each layer identifies the caller by one or more names, such as cert:orders.example, cert:spiffe://prod.example/orders,
 // token:ci or jwt:8f14e45f. The policy (policy.go) is a file of rules that say which names may look up which keys.
 package auth
