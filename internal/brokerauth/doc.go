@@ -1,10 +1,10 @@
 // Package brokerauth provides TLS and SASL for connections to brokers, as the settings
 // kafka.tls.* and kafka.sasl.* describe them.
 //
-// The package reads the configured files at startup, so that a mistake is reported at once, with the setting and the
-// file. It reads a file again when a new connection needs it, so you replace a certificate, a password or a token by
-// replacing its file. If a changed file cannot be used, the last good version stays in use, and the error is logged
-// once.
+// The package reads the configured files at startup, so that a mistake is reported at once. The error names the setting
+// and the file. The package reads a file again when a new connection needs it, so to rotate a certificate, a password or a
+// token, just replace its file. If a changed file cannot be used, the last good version stays in use, and the error is
+// logged once.
 //
 // The package uses these terms:
 //

@@ -95,8 +95,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// Suppose that the password has its own file, and someone makes a typo in the Kafka properties file. The typo must not
-		// block reloading the password. So give loadReloadable an empty config, which names no properties file.
+		// Give loadReloadable an empty config, which names no properties file. The secret has its own file, so a typo in the
+		// Kafka properties file must not block reloading it.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

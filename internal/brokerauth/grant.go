@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Clusters with the same refresh token share a record of its latest replacement from the token endpoint. Take a
-	// reference to that record now, instead of at the first token request. By then, the other clusters may have switched to
-	// new tokens and dropped the record. The replacement would be lost.
+	// The token endpoint may rotate the refresh token, so clusters that use the same token share one record of its latest
+	// value. That record is deleted as soon as no cluster refers to it. So take a reference now, or the latest value could
+	// be lost before our first login.
 	g.sharedRefreshToken()
 	return g, nil
 }

@@ -21,8 +21,8 @@ var refreshTokens = struct {
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the [refreshToken] for the token that is now in g's refresh token file, or nil if g has no
-// such file. Grants with the same endpoint and the same token in their files share one refreshToken.
+// sharedRefreshToken returns the [refreshToken] that tracks the current content of g's refresh token file, or nil if g has
+// no such file. Two grants get the same refreshToken if they use the same endpoint and their files hold the same token.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

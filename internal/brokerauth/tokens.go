@@ -18,8 +18,8 @@ const (
 	// freshPart is the fraction of a token's lifetime after which we fetch the next token. If the fetch fails, the old
 	// token still works for the rest of its lifetime.
 	freshPart = 0.8
-	// minLifetime is a safety margin. If we can't fetch a new token, we keep using the old one until this long
-	// before it expires.
+	// minLifetime is a safety margin. If we can't fetch a new token, we keep using the old one, but only while it has more
+	// than minLifetime left.
 	minLifetime = 5 * time.Second
 )
 
