@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// givenNameAfter is a timeout for DNS. Suppose that a broker's host name is kafka1, and DNS is slow to expand it to
-// kafka1.example.com. After this time, coordsvc requests a Kerberos ticket for the host kafka1 instead.
+// givenNameAfter is how long coordsvc waits for DNS to expand a broker's short host name, such as kafka1 to
+// kafka1.example.com. After this time, coordsvc requests a Kerberos ticket for the short name instead.
 const givenNameAfter = 2 * time.Second
 
 // namesOf returns the host names that a broker's principal may have, the most likely name first. The sequence is lazy,

@@ -66,8 +66,8 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// Suppose that our key is wrong. kinit would try a replica KDC and then the primary, causing two failed logins. We try
-	// the primary first and accept its refusal as final. Only one failure then counts toward locking the account.
+	// Try the primary KDC first and accept its refusal as final, so that a wrong key counts only once toward locking the
+	// account. kinit would cause two failed logins, because it tries a replica KDC and then the primary.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

@@ -168,8 +168,8 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		return key, nil
 	}
 
-	// The keytab has no suitable key, so report which encryption type the KDC prefers. This error doesn't pause later logins
-	// (see refusalPause). The KDC has counted no failed login, so the account isn't at risk of being locked.
+	// The keytab has no suitable key, so report which encryption type the KDC prefers. This error needn't pause later logins
+	// (see refusalPause), because the KDC doesn't count it as a failed login, and so won't lock the account.
 	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
 	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
 		k.owner, name, keytabSetting)

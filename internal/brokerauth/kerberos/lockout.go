@@ -11,10 +11,10 @@ import (
 // This file limits failed logins with an outdated keytab. Too many of them make the KDC lock the account, which also
 // locks out every other program that uses it.
 
-// refusalPause is the wait before another login with a keytab that the KDC has refused. Suppose that three
-// coordsvc instances share an outdated keytab. Each fails once in two hours, so on average the failures are
-// 40 minutes apart. A typical KDC resets its failure count after 30 quiet minutes. The count thus stays
-// below five, where such a KDC locks the account.
+// refusalPause is the wait before another login with a keytab that the KDC has refused. A typical KDC locks an account
+// after five failed logins, and resets its count after 30 quiet minutes. Suppose that three coordsvc instances share an
+// outdated keytab. Each fails once in two hours, so on average the failures are 40 minutes apart, and the count is reset
+// before it reaches five.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records when a KDC last refused one of the keytab's keys. After a refusal, coordsvc doesn't log in with

@@ -23,8 +23,8 @@ func (systemResolver) LookupHost(ctx context.Context, host string) ([]string, er
 	return dns.LookupHost(ctx, host)
 }
 
-// queries makes the DNS queries that are needed to get one ticket, and caches the KDCs' addresses and SRV records. Getting
-// a ticket can take several requests to the same KDC, so without the cache, a slow name server would delay each of them.
+// A queries value does the DNS lookups for one ticket, and caches the KDCs' addresses and SRV records. Getting a ticket
+// can take several requests to the same KDC, so without the cache, a slow name server would delay every request.
 type queries struct {
 	resolver resolver
 	watch    *dns.Watch

@@ -99,9 +99,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
 }
 
-// sign encodes a request for a new ticket, and adds an authenticator. The authenticator proves that we own the
-// ticket-granting ticket t, and must contain the client's realm. We build it ourselves, because gokrb5 fills in the realm
-// that issued t instead. The two realms can differ after a referral, and the KDC would then refuse the request.
+// sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting ticket
+// t. We build the authenticator ourselves, because it must contain the client's realm, and gokrb5 would put in the realm
+// that issued t. The two realms can differ after a referral, and the KDC would then refuse the request.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {

@@ -19,9 +19,9 @@ type ticket struct {
 	server    string          // the server's principal without the realm; empty for a ticket from a ticket cache
 	encrypted messages.Ticket // only the server can decrypt it
 	key       types.EncryptionKey
-	// Suppose that the KDC issues a 10-hour ticket. By our clock, it is due for replacement after 8 hours
-	// (refreshAt), and unusable after 9.5 ("expires"). A ticket from kinit's cache has no refreshAt, and takes
-	// its expiry time from the KDC's clock.
+	// refreshAt is when to replace the ticket, and expires is when to stop using it. For a ticket that we requested, both go
+	// by our clock and come before the real end: 8 and 9.5 hours after the request, for a 10-hour ticket. A ticket from
+	// kinit's cache has no refreshAt, and its expiry time goes by the KDC's clock.
 	refreshAt, expires time.Time
 }
 
@@ -98,8 +98,8 @@ func (t *tickets) get(ctx context.Context, id slotID, requestTicket func() (*tic
 	}
 }
 
-// begin returns the cached ticket if it is still valid, and the fetch in progress, if any. It starts a fetch if the
-// ticket is missing or due for a refresh.
+// begin starts a fetch if the ticket is missing or due for a refresh. It returns the cached ticket (nil if there is no
+// valid one) and the fetch in progress (nil if there is none).
 func (t *tickets) begin(id slotID, requestTicket func() (*ticket, error)) (*ticket, *fetch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
