@@ -76,7 +76,7 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 }
 
 // requestTimeout limits each request to AWS, because the SDK has no timeout of its own. All new broker connections wait
-// for the same request for credentials. If that request hung, it would block them all. Tests shorten it.
+// for the same request for credentials, so a hung request would block them all. Tests shorten the timeout.
 var requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
@@ -212,7 +212,8 @@ func isOutage(err error) bool {
 	}
 }
 
-// explainOutage returns an error that wraps ErrOutage. The error names the AWS endpoint in s.lastURL, if there is one.
+// explainOutage wraps err in an error that also matches ErrOutage. If s.lastURL is set, the message names
+// that AWS endpoint.
 func (s *source) explainOutage(err error) error {
 	endpoint := "AWS"
 	if last := s.lastURL.Load(); last != nil {
