@@ -228,8 +228,8 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	return &cluster, mistakes
 }
 
-// mustReset resets settings to their defaults. It panics if a default is invalid, which the function load would already
-// have reported.
+// mustReset resets settings to their defaults, and panics if a default is invalid. That should never happen, because load
+// has already checked the defaults.
 func (l *Loaded) mustReset(paths ...string) {
 	for _, path := range paths {
 		if err := l.reset(path); err != nil {
@@ -291,8 +291,8 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster without its own value for the setting at path. Such a
-// cluster normally uses the value from the shared kafka section (but see [displacedSettings]). Callers may
-// reset an inherited value that doesn't suit the cluster, instead of reporting a mistake. For example, a
-// cluster without TLS has no use for a shared CA file.
+// inherits reports whether l is a named cluster without its own value for the setting at path. The value then comes from
+// the shared kafka section, unless another of the cluster's settings displaces it (see [displacedSettings]). An inherited
+// value that doesn't suit the cluster is no mistake, so callers may just reset it. For example, a cluster without TLS has
+// no use for a shared CA file.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

@@ -7,10 +7,10 @@
 //
 // From the highest precedence to the lowest, a value comes from a flag, the environment, the settings file (--config or
 // COORDSVC_CONFIG), kafka.properties-file (properties.go), or the default. Load reports mistakes together rather than one
-// at a time. For each mistake, it names the setting and the place.
+// at a time. For each mistake, it names the setting and where its value came from.
 //
-// An empty environment variable and a YAML key without a value count as not set, because `${X:-}` in a Compose file and
-// a commented-out value produce them by accident. An empty flag (--x=) does count as a value.
+// An empty environment variable counts as not set, and so does a YAML key without a value. Both arise by accident, from
+// `${X:-}` in a Compose file or from a commented-out value. An empty flag (--x=) does count as a value.
 //
 // # Terms
 //
@@ -39,8 +39,9 @@
 //     in serverConfig for the ports and their callers.
 //  5. Add the default to TestDefaultSettingsMatchAFixedListOfValues. Then run make generate, which updates
 //     all documents and schemas, and go test ./cmd/coordsvc -update, which updates the expected
-//     help texts. The chart accepts every setting under config.
-//  6. If the value is a file with a secret or a certificate, let the chart mount it from a
+//     help texts.
+//  6. The Helm chart usually needs no change, because its "config" value accepts every setting.
+//     But if the setting is a file with a secret or a certificate, let the chart mount it from a
 //     Secret: add the Secret to secrets in values.yaml and to coordsvc.secretFiles in
 //     templates/_settings.tpl.
 //  7. Add a line to CHANGELOG.md.

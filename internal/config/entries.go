@@ -29,8 +29,8 @@ func (e Entry) Keys() []string {
 	return keys
 }
 
-// Entries returns all settings in the order of the table, with secrets redacted. The settings of the named clusters come
-// last, and only if they are set or inherited rather than left at their defaults.
+// Entries returns all settings in the order of l.table, with secrets redacted. The settings of the named clusters come
+// last. Those are included only if they are set or inherited, not if they are left at their defaults.
 func (l *Loaded) Entries() []Entry {
 	entries := make([]Entry, 0, len(l.table))
 	for _, s := range l.table {
@@ -48,8 +48,9 @@ func (l *Loaded) Entries() []Entry {
 
 func (l *Loaded) entry(s *Setting) Entry {
 	value := s.format(&l.Settings)
-	// For a named cluster, show each broker address with its protocol prefix, such as SASL_SSL://. The prefix decides
-	// whether the cluster inherits the TLS and SASL settings, so the user needs to see it.
+	// For a cluster from the clusters section, show each broker address with its protocol prefix, such as SASL_SSL://. The
+	// prefix can override inherited settings, so the user needs to see it. For example, PLAINTEXT:// turns off the TLS and
+	// SASL that the cluster would inherit from the kafka section.
 	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" {
 		value = l.Kafka.Protocol + "://" + strings.ReplaceAll(value, ",", ","+l.Kafka.Protocol+"://")
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Flags holds the command-line flags for the settings of one command. The command passes the result of the method Fields
-// to kong, the flag parser. kong only collects the raw strings, so that this package can parse and check flags in the
-// same way as values from the file and the environment.
+// Flags holds the command-line flags for the settings of one command. The command passes [Flags.Fields] to kong, the flag
+// parser. kong only collects the raw strings, so that this package can parse and check flags in the same way as values
+// from the file and the environment.
 type Flags struct {
 	settings []*Setting
 	fields   reflect.Value

@@ -3,8 +3,8 @@ package config
 import "maps"
 
 // This file describes the syntax of values as regular expressions, because a JSON schema can't call our parsers. The
-// expressions match the usual spellings that parse.go, size.go and package spelling accept. The Helm chart must handle
-// these spellings too.
+// expressions match the usual spellings that parse.go, size.go and package spelling accept. If you allow another spelling
+// here, make sure that the Helm chart handles it too.
 
 // forms returns the $defs of the JSON schema: the shared definitions of the types boolean, duration and size.
 func forms() object {

@@ -44,9 +44,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// In the properties file, security.protocol decides whether to use SASL. If that config is present, the JAAS file must
-	// not turn on GSSAPI. The properties have already been translated here, and every valid security.protocol sets
-	// kafka.tls.enabled to true or false. So a nonempty kafka.tls.enabled means that security.protocol was present.
+	// If the properties file sets security.protocol, it has already decided whether to use SASL, so the JAAS file must not
+	// turn on GSSAPI. Any value of security.protocol sets kafka.tls.enabled to true or false, so test whether that is set.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

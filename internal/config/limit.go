@@ -26,7 +26,7 @@ type Limit struct {
 	// synonyms maps each synonym, in lower case, to the value in OneOf that it stands for.
 	synonyms map[string]string
 	// separators holds extra characters that split a list setting. With ";", both the string "a;b" and the YAML list ["a;b"]
-	// give two entries. Strings are also split at commas and line breaks.
+	// give two entries. A setting that is given as one string, not as a YAML list, is also split at commas and line breaks.
 	separators string
 	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string

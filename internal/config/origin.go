@@ -2,7 +2,8 @@ package config
 
 import "fmt"
 
-// A Source is a kind of place that sets values, such as the environment. A greater Source overrides a lesser one.
+// A Source says where a setting's value came from, such as the environment or a flag. A Source with a higher number
+// overrides one with a lower number.
 type Source int
 
 // These are the sources, from the lowest precedence (weakest) to the highest (strongest).
@@ -36,9 +37,9 @@ func (o Origin) String() string {
 
 // Error is one mistake in the settings.
 type Error struct {
-	// Setting says which name the mistake is about. For a bad broker address, it is "kafka.brokers". For a misspelled
-	// setting, it is the misspelling. For a mistake in a Kafka client file, it can be Kafka's name, such as
-	// "security.protocol". For an unreadable settings file, it is empty.
+	// Setting is the name of the setting that has the mistake. For a bad broker address, it is "kafka.brokers". If the name
+	// itself is misspelled, it is the name as the user wrote it. For a mistake in a Kafka client file, it can be Kafka's
+	// name, such as "security.protocol". For an unreadable settings file, it is empty.
 	Setting string
 	Origin  Origin
 	Reason  string

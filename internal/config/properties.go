@@ -16,10 +16,9 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that belong together. Suppose that a Kafka client file has Alice's user name
-// and password. A flag gives the user name Bob. Alice's password must not be used for Bob. So overriding one setting of a
-// group discards the file's values for the whole group. A group applies only if the file has its first setting, here the
-// password. See overriddenIn.
+// relatedSettings lists groups of settings that are overridden together. For example, if a flag overrides the user name in
+// a Kafka client file, the file's password is ignored too. The rule applies only if the file has the group's first
+// setting, its main credential (see overriddenIn).
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -104,17 +103,16 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// Suppose that the file has only a user name, and a flag supplies the password. The two should work together. So
-		// discard the file's related settings only if the file has its own password or similar (pair[0]).
+		// Ignore these related settings only if the file has the main credential (pair[0]), such as the password. So a file
+		// that has only a user name can still be combined with a password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
 		}
 	}
-	// Suppose that the client file names a keytab, and a flag names a ticket cache. The flag wins, so ignore the file's
-	// conflicting Kerberos settings. A flag that names only a principal is no such conflict. The login should then still use
-	// the file's keytab, instead of the default ticket cache.
+	// If a flag names a keytab or a ticket cache, ignore the file's conflicting Kerberos settings. kerberosPrincipal is not
+	// in this list on purpose: a flag that names only the principal must still work with the file's keytab.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range displacedSettings[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -156,9 +154,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret handles a properties file that can be read only once, such as a pipe. A setting like
-// kafka.sasl.password-file would make coordsvc read the pipe again. So inlineSecret returns kafka.sasl.password instead,
-// with the password itself as the value. Settings that aren't secrets are returned unchanged.
+// inlineSecret replaces a setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret
+// itself. That is necessary if the properties file is a pipe, because coordsvc can't read the secret from it a second
+// time. Other settings are returned unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -63,8 +63,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
 	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
-		// Suppose that the key has no value. It may then be the end of a password, so hide it unless it shows
-		// both signs of a typo.
+		// A key without a value may be the end of a password, like xyz in {password: abc,xyz}. So show it only if it both
+		// resembles a known setting and consists of ordinary words.
 		return !known || !redact.IsName(key)
 	}
 	return !known && !redact.IsName(key)
@@ -122,8 +122,8 @@ func (l *Loaded) hideSecret(s *Setting, v located) {
 }
 
 // beforeStrayLine returns the part of a value that comes before its first stray line, or "" if no line is stray. A stray
-// line continues an unquoted value, and may be a secret that was indented too far. A line that begins a new entry of a list
-// is not stray, because users wrap long lists on purpose.
+// line is one that YAML has joined to the unquoted value above it. It may be a secret setting that was indented too far by
+// mistake. A line that begins a new entry of a list is not stray, because users wrap long lists on purpose.
 func (s *Setting) beforeStrayLine(value raw) string {
 	separators := ""
 	if s.Type() == "list" {

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the configured services and brokers other than the command's own target. For example, --server
-// overrides the brokers in the settings file, so those brokers are in the result. Callers use the result to detect that a
-// command may be talking to the wrong cluster.
+// OverriddenTargets returns the coordsvc services and brokers that are configured, but overridden for this command. For
+// example, --server overrides the brokers in the settings file. The result also has the brokers of every named cluster.
+// Callers use it to detect that a command may be talking to the wrong cluster.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

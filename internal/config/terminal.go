@@ -69,8 +69,8 @@ var similarServiceSettings = map[string]string{
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
 // If the settings are loaded for the service (listens is true), keepTerminal also warns about likely mistakes. For
-// example, a user may forget to indent token-file under "auth", which turns it into a setting of the client. The service
-// would ignore that setting and run without authentication.
+// example, a user may mean auth.token-file, but forget to indent it. At the top level, token-file is a setting of the
+// client, so the service would ignore it and run without authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]

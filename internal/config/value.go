@@ -15,9 +15,9 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// lines has the lines of an unquoted value that spans several lines, and is nil for any other value. The later lines may
-	// be unsafe to show (see [Setting.beforeStrayLine]). For a YAML list, lines describes the first such entry, and the
-	// entries above it are added to the start of its first line.
+	// lines holds the lines of an unquoted multi-line value, and is nil for any other value. Any line after the first may be
+	// a secret that was indented too far (see [Setting.beforeStrayLine]). For a YAML list, lines runs from the start of the
+	// list to the end of its first multi-line entry.
 	lines []string
 }
 
