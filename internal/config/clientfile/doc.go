@@ -8,8 +8,8 @@
 //
 // Suppose that client.properties contains a password. The function Read then sets kafka.sasl.password-file to the path of
 // client.properties itself. File.Text later extracts the password from that file. This lets coordsvc pick up a changed
-// password without a restart. Other inline secrets and certificates work the same way. A pipe can be read only once, so it
-// can't be reloaded.
+// password without a restart. Other inline secrets and certificates work the same way. If the client file is a pipe, it
+// can be read only once, so its secrets can't be reloaded.
 //
 // # Terms
 //

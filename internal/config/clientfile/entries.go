@@ -67,8 +67,7 @@ func (t *translator) fail(at entry, format string, args ...any) {
 	}
 }
 
-// maxMessages limits how many mistakes and how many warnings are kept. No real client file has this many TLS and login
-// configs.
+// maxMessages limits how many mistakes and how many warnings are kept. A real client file stays far below the limit.
 const maxMessages = 100
 
 func (t *translator) warn(at entry, format string, args ...any) {
@@ -82,8 +81,9 @@ func (t *translator) set(path, value string, from entry) {
 	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
-// setValue copies the value of a client config to the coordsvc setting with the given path. The remaining arguments are
-// alternative names for that config (see [translator.find]). setValue reports whether it found the config.
+// setValue copies the value of one property in the Kafka client file to the coordsvc setting with the given
+// path. names lists the names under which the property may appear (see [translator.find]). setValue reports
+// whether it found the property.
 func (t *translator) setValue(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
@@ -92,16 +92,16 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for inline secrets and certificates. With sasl.password=abc, the setting gets the path
-// of the properties file, and [File.Text] returns "abc".
+// setInline is like setValue, but for a secret or certificate that is written in the properties file itself. [File.Text]
+// then returns its text.
 func (t *translator) setInline(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
 		t.file.texts[settingPath] = e.value
 
-		// The secret is written directly in the properties file, but a setting like kafka.sasl.password-file expects a path.
-		// So store the path of the properties file. When that file changes, coordsvc can extract the new secret with
-		// [File.Text].
+		// A setting like kafka.sasl.password-file expects a path, but this secret is written directly in the properties file.
+		// So store the path of the properties file, from which [File.Text] extracts the secret. That way, coordsvc also picks
+		// up a new secret when the file changes.
 		t.set(settingPath, t.path, e)
 	}
 	return ok

@@ -44,9 +44,9 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable if it differs from the option in the file. Also keep an empty ".algorithm" variable,
-		// because it turns off the TLS host name check. The comparison alone would miss that change, because an
-		// absent option is stored as "" too.
+		// Report a variable if its value differs from the option in the file. Also report the variable for
+		// oauth.ssl.endpoint.identification.algorithm if it is empty, because an empty value turns off the TLS host name
+		// check. The comparison alone could miss that, because an option that the file lacks is stored as "" too.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			// If the file doesn't set the option, skip a variable that only asks for coordsvc's default behavior.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {

@@ -37,7 +37,8 @@ func (t *translator) kerberos() {
 func (t *translator) kerberosModule(moduleEntry entry) {
 	t.setValue(kerberos+"principal", option("principal"))
 
-	// Sun's and IBM's Krb5LoginModule name their options differently. Below, Sun's name comes first, and IBM's follow.
+	// Sun's and IBM's Krb5LoginModule name their options differently. On each line below, the first option name is Sun's,
+	// and the others are IBM's.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
 		t.set(kerberos+"use-default-keytab", "true", moduleEntry)
@@ -111,9 +112,9 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile copies the path of a keytab or a ticket cache from a client config to a coordsvc setting. It removes a
-// prefix such as "FILE:" (see [KerberosPath]). "names" lists the alternative names of the client config. The result
-// reports whether the config was found.
+// kerberosFile copies the path of a keytab or a ticket cache from a property in the client's file to the coordsvc setting
+// settingPath. It removes a prefix such as "FILE:" (see [KerberosPath]). The property may have any of the given names.
+// kerberosFile reports whether it found the property.
 func (t *translator) kerberosFile(settingPath string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {

@@ -17,7 +17,8 @@ type entry struct {
 	value string
 	// badEscape is true if the value has a malformed \u escape, which Java rejects.
 	badEscape bool
-	// lostBackslash is true if Java's escape rules dropped a backslash before a letter or a digit, as in a Windows path.
+	// lostBackslash is true if Java's escape rules dropped a backslash before a letter or a digit. For example, they turn
+	// the Windows path C:\kafka into C:kafka.
 	lostBackslash bool
 	// unquoted is true for a login module option whose value is not in quotes.
 	unquoted bool

@@ -42,7 +42,7 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 }
 
 // maxReferences limits the number of ${...} placeholders in one value, because each may open a file. A value with more
-// placeholders is a mistake.
+// placeholders is rejected with an error.
 const maxReferences = 1000
 
 // resolve replaces placeholders such as ${file:PATH:KEY} in an entry's value, as Kafka's config providers do. Each
@@ -78,8 +78,8 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue resolves one placeholder, such as ${env:NAME}, from the value of the entry e. On failure, it records a
-// mistake and returns false.
+// referredValue resolves text, which is a placeholder such as ${env:NAME} that appears in the value of the entry e. On
+// failure, it records a mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]

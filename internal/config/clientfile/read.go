@@ -71,8 +71,8 @@ func (e *Error) Error() string {
 }
 
 // Read translates a Kafka client's properties file to coordsvc's settings, and also returns the mistakes in the file.
-// Environment variables can override the file's OAuth login, but the file determines which variables apply. So call Read
-// twice. The first call takes no variables and returns a File. Pass the result of [File.Variables] to the second call.
+// Environment variables can override the file's OAuth login, but which of them apply depends on the file. So call Read
+// twice: first without variables, and then with the variables that [File.Variables] returns for the first result.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
@@ -87,8 +87,8 @@ func Read(path string, content []byte, variables ...Variable) (*File, []*Error) 
 	return &t.file, t.mistakes
 }
 
-// decodeMistakes returns decodeText's error as a list with one mistake. Such an error means that the file is not readable
-// text.
+// decodeMistakes converts an error from decodeText, which means that the file is not readable text, into a list of
+// mistakes. The list always has one entry.
 func decodeMistakes(err error) []*Error {
 	var line *textfile.LineError
 	if errors.As(err, &line) {
@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes lists the prefixes of the config names that matter for this file, such as "ssl." if TLS is on. If
-	// coordsvc ignores a config that has none of these prefixes, no warning is needed.
+	// activePrefixes lists the config name prefixes of the features that this file uses or seems meant to use, such as
+	// "ssl." for TLS. An unused config with none of these prefixes needs no warning, unless it looks like a typo.
 	activePrefixes []string
 }
 
@@ -170,9 +170,9 @@ func (t *translator) translate() {
 // defaultPort is the port that librdkafka adds to an address without one.
 const defaultPort = ":9092"
 
-// brokers returns the bootstrap addresses in e as a comma-separated list. It removes prefixes such as SSL://, which
-// Kafka's clients ignore. It also turns "host" into "host:9092", as librdkafka does. In a file for the Java client, a
-// missing port stays missing.
+// brokers returns the bootstrap addresses in e as a comma-separated list. It removes prefixes such as
+// SSL://, which Kafka's clients ignore. Unless the file is for the Java client, it also turns "host" into
+// "host:9092", as librdkafka does.
 func (t *translator) brokers(e entry) string {
 	var addresses []string
 	java := t.hasJavaKey()

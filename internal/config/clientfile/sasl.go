@@ -81,8 +81,8 @@ func (t *translator) credentialConfigNames(javaName, librdkafkaName string) []st
 		return []string{javaName, librdkafkaName}
 	}
 
-	// Suppose that sasl.jaas.config has a user name but no password, and librdkafka's sasl.password is set. That password
-	// may belong to another user. So when the two configs disagree, look only under javaName.
+	// The values differ, or only one is set. Use only javaName, even if it has no value. Otherwise, a user name from
+	// sasl.jaas.config could be paired with librdkafka's sasl.password, which may belong to another user.
 	return []string{javaName}
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file keeps secrets out of messages and out of other settings. If a line break or a quote is missing in a client
-// file, one value also includes the entry that follows it. That entry may hold a secret.
+// This file keeps a secret from leaking into an error message or into the value of another setting. That can happen if a
+// line break or a quote is missing in a client file. One value then swallows the next entry, which may hold a secret.
 
 // secretName matches the names of configs and options whose values are meant to hold a secret or PEM text.
 var secretName = regexp.MustCompile(`(?i)(password|passphrase|secret|secretaccesskey|token|assertion|jaas\.config|keystore\.key|\.pem|\.certificates|\.chain)$`)
@@ -30,9 +30,10 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// valueOrStandIn hides a value that may be a secret. Suppose that a user pastes a password where a Java class belongs. The
-// error should then say "the class in the file is not supported", without the password. So the function returns "in the
-// file" in place of the value. It shows only single words and class names that don't look like generated passwords.
+// valueOrStandIn returns a value for use in an error message, or the words "in the file" if the value may be a secret.
+// Suppose that a user pastes a password where a Java class belongs. "the class %s is not supported" then becomes "the
+// class in the file is not supported". Only single words and class names are shown, and only if they don't look like
+// generated passwords.
 func valueOrStandIn(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
@@ -77,8 +78,9 @@ var (
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
 
-// nameWithoutSecret returns the name of an unused entry for a warning, without any part that may be a secret. For
-// example, if an unquoted password contains a space, its second half can be parsed as the name of an option.
+// nameWithoutSecret returns the name to show in a warning about an unused entry. It hides any part that may
+// be a secret. A name can hold one by accident: if an unquoted password contains a space, its second half
+// can be parsed as an option's name.
 func nameWithoutSecret(e entry) string {
 	name, isOption := strings.CutPrefix(e.key, optionPrefix)
 	switch parts := startOfSecret.FindStringSubmatch(name); {

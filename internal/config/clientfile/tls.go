@@ -16,7 +16,8 @@ const (
 // These are the words that librdkafka accepts as booleans, in lower case.
 var trueValues, falseValues = []string{"true", "t", "1"}, []string{"false", "f", "0"}
 
-// tls translates the TLS configs. protocol is the security.protocol entry, which asked for TLS.
+// tls translates the TLS configs. The argument protocol is the security.protocol entry that turns TLS on. It is recorded
+// as the source of kafka.tls.enabled.
 func (t *translator) tls(protocol entry) {
 	t.activePrefixes = append(t.activePrefixes, tlsPrefixes...)
 	t.set("kafka.tls.enabled", "true", protocol)

@@ -99,8 +99,8 @@ func (t *translator) warnAboutEntries(reason string) {
 	}
 }
 
-// maxSlipChecks is the number of entries above which the check for typos is skipped, because comparing names is slow. No
-// real client file has this many.
+// maxSlipChecks is the most entries that a client file may have for coordsvc to check it for typos. The check is slow, and
+// no real client file has this many.
 const maxSlipChecks = 2000
 
 // warnAboutSlips warns about misspelled TLS and login configs whose typo is in the prefix, such as securty.protocol.
