@@ -65,7 +65,8 @@ func (t *brokerTable) HasBars() bool {
 }
 
 // EvenShares returns how many keys each running broker would have if the keys were spread evenly, as text for the table's
-// legend: "795 groups and 180 transactional ids". It returns "" if the bars have no marker for this average.
+// legend: "795 groups and 180 transactional ids". The table marks this average on each broker's bar. If it shows no such
+// marks, EvenShares returns "".
 func (t *brokerTable) EvenShares() string {
 	var counts []string
 	for column, kind := range listedKinds {
@@ -76,7 +77,8 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare is the marker for the average on the bar chart of keys per broker. X is the marker's position in percent.
+// An evenShare marks the average number of keys per broker on the bar chart. X is its position, in percent
+// of the chart's width.
 type evenShare struct {
 	// Keys is how many keys each running broker would have if the keys were spread evenly. It is 0 if the chart should not
 	// show this average: the cluster is unhealthy, counts are missing, or the average is below minEvenShare.
@@ -89,7 +91,8 @@ type evenShare struct {
 const (
 	// The bar chart marks the average number of keys per broker only if that average is at least minEvenShare.
 	minEvenShare = 10
-	// minExcess is how many groups above the average a broker must have before the page may call its load uneven.
+	// minExcess is how many groups above the average a broker must coordinate before the page calls its load uneven. The
+	// broker must also have at least twice the average.
 	minExcess = 20
 )
 
@@ -193,7 +196,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
 		byNode[node] = &brokerRow{Node: node}
 	}
-	// The loop above misses a broker that is down and has no replica of a coordinator partition, so add such brokers here.
+	// The loop above misses a broker that is down and has no replica of an internal topic, so add such brokers here.
 	for _, b := range known.GetBrokers() {
 		if b.GetNodeId() >= 0 && b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
 			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}

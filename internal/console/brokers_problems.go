@@ -31,8 +31,8 @@ var healthNotices = []struct {
 	{notChecked, " may be unable to commit.", warn},
 }
 
-// problemNotices returns the notices about unhealthy brokers and partitions, worst first. It leaves the problems in
-// ListBrokersResponse.Problems to addressProblems.
+// problemNotices returns the notices about unhealthy brokers and partitions, worst first. It doesn't cover
+// ListBrokersResponse.Problems, because addressProblems makes the notices for those.
 func (t *brokerTable) problemNotices(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
 		n := notice{
@@ -176,9 +176,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that must keep running until the brokers in "down" are back. It first finds
-// the partitions with a replica on a failed broker. From their in-sync replicas, it picks the brokers whose
-// verdict is NOT_SAFE.
+// mustStayUp returns the brokers that must keep running until the brokers in "down" are back. Such a broker has the
+// ok-to-stop verdict NOT_SAFE, and is in the ISR of a partition that has a replica on one of the down brokers.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

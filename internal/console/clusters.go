@@ -15,9 +15,8 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". Suppose that there are two named clusters,
-// and a link points to broker 2 without naming either. A guess could show the wrong cluster's broker 2, so
-// chooseCluster returns an error.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". It returns an error if the name is unknown, or if the URL
+// has none and there is no safe default. It doesn't guess, because a link to a broker could then show another cluster's.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	// A missing parameter matches the cluster without a name, if there is one.

@@ -23,9 +23,9 @@
 // page.go takes these steps:
 //
 //  1. A call of ListClusters authenticates the browser and fills the cluster menu.
-//  2. The screen reads its question from the URL or from the form.
-//  3. The screen makes its calls and returns an answer (answer.go). If it returns an error instead, failure.go makes the
-//     answer.
+//  2. The requested screen reads the user's input (the question) from the URL or from the form.
+//  3. The screen calls the API and returns the result to show (the answer, see answer.go). If it returns an error
+//     instead, failure.go turns the error into an answer.
 //  4. The templates write the top bar, the question and the answer. If step 3 is slow, the top bar and the question are
 //     sent without waiting for it. The templates show each invisible character as a label, such as [U+202E]
 //     (visible.go).
@@ -63,8 +63,8 @@ type API interface {
 	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. Call it only after an API
 	// call has succeeded for the same HTTP request. That call creates the memory reservation to which the body is charged.
 	ReadBody(ctx context.Context) ([]byte, error)
-	// ReadQuery parses a query as the REST API does. WriteErrorHeader writes the HTTP status and the headers that the
-	// REST API would send for an error.
+	// ReadQuery parses a URL's query string into request, as the REST API does. WriteErrorHeader writes the HTTP status and
+	// the headers that the REST API would send for an error.
 	ReadQuery(query string, request proto.Message) error
 	WriteErrorHeader(w http.ResponseWriter, s *status.Status)
 }

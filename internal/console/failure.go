@@ -146,9 +146,9 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess tells the user that the access policy has denied a lookup, and suggests a policy rule that would allow
-// the lookup. keysToAllow holds the denied keys that the API's error names. The error may omit some, so deniedCount can
-// be larger than len(keysToAllow).
+// requestAccess tells the user that the access policy has denied a lookup, and suggests a policy rule that would allow the
+// lookup. keysToAllow holds the denied keys that are listed in the API's error. The error may omit some, so deniedCount
+// can be larger than len(keysToAllow).
 func (p *page) requestAccess(a *answer, kind *keyKind, requestedKeys, keysToAllow []string, deniedCount int) {
 	what := fmt.Sprintf("%d of %s", deniedCount, kind.count(len(requestedKeys)))
 	if deniedCount == len(requestedKeys) {

@@ -21,8 +21,8 @@ type foundKeys struct {
 	Sections []foundSection
 }
 
-// A foundSection is a part of the result table whose keys all have the same status and cause. Problem is nil in the
-// section for keys without a problem.
+// A foundSection is one section of the result table. All keys in a section have the same status and cause. In the section
+// for keys without a problem, Problem is nil.
 type foundSection struct {
 	Problem *notice
 	Reason  string
@@ -98,15 +98,14 @@ func (s *findScreen) headline(results []*result) headline {
 	}
 }
 
-// byCause divides the results into sections whose keys have the same status (see findingOf), cause and advice. Sections
-// with failures come first. Within a section, the results are sorted by broker, and otherwise keep their order.
+// byCause divides the results into sections of keys that have the same status (see findingOf), cause and displayed advice.
+// Sections with failures come first. Within a section, the results are sorted by broker, and otherwise keep their order.
 func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// Suppose that the groups "a" and "b" are both denied, and the advice for each mentions its name. Comparing the advice
-		// would split them into two sections. So skip that comparison for denied and nonexistent keys, whose individual advice
-		// the page never shows.
+		// Ignore the advice when comparing denied or nonexistent keys, because the page doesn't show it for each of them. That
+		// advice can mention the key's name, so comparing it would put each such key in a section of its own.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

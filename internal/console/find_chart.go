@@ -17,8 +17,8 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// Width and Height are the size of this bar. A chart with columns uses only Height. Any other chart lays its bars end to
-	// end and uses only Width, which the stylesheet scales down until all bars fit.
+	// Width and Height are the size of this bar. A chart of vertical columns uses only Height. A chart that lays its bars
+	// end to end in one row uses only Width, which the stylesheet scales down until all bars fit.
 	Width, Height int
 }
 

@@ -10,9 +10,9 @@ import (
 type finding struct {
 	name  string
 	state mark
-	// These fields surround a key's name or a count of keys. Take the sentence "The coordinator of orders is still loading".
-	// The words before "orders" are the prefix, and the words after it are singularSuffix. A sentence about several keys
-	// uses pluralSuffix instead.
+	// These fields hold the words of a sentence about one key or several. In "The coordinator of orders is still loading",
+	// prefix is "The coordinator of " and singularSuffix is " is still loading". For several keys, their count replaces the
+	// key's name, and pluralSuffix replaces singularSuffix.
 	prefix, singularSuffix, pluralSuffix string
 }
 
@@ -31,8 +31,8 @@ const (
 	hasWarning   = "has a warning"
 )
 
-// findings holds the wording for each status of a key, in the order in which the lookup page shows them. The first entry
-// is the fallback for any status that is not listed.
+// findings holds the wording for each status that a key can have. The lookup page shows the statuses in this order. The
+// first entry is the fallback for any status that is not listed.
 var findings = []finding{
 	{"", mark{bad, "Not served"}, "", " is not served", " are not served"},
 	{noLeader, mark{bad, "No coordinator"}, "", " has no coordinator", " have no coordinator"},

@@ -29,7 +29,7 @@ type keyForm struct {
 }
 
 // readKeys fills the form with the keys that the user has entered, without duplicates. It returns an error if the number
-// of keys exceeds the limit. So that links to this page include the keys, readKeys also stores them in p.params[field].
+// of keys exceeds the limit. It also stores the keys in p.params[field], so that links to this page include them.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds

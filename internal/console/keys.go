@@ -157,9 +157,10 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Leave out "Page x of y" if either number could be wrong. With a page token, the response starts somewhere in the
-	// middle of the list, so x is unknown. If more keys follow, y is computed from TotalSize. When the response has Gaps,
-	// that total may include keys that this user can't see.
+	// Leave out "Page x of y" if either number could be wrong:
+	//   - With a page token, the response starts somewhere in the middle of the list, so x is unknown.
+	//   - If more keys follow, y comes from TotalSize, which can include keys that the policy hides from this user. The
+	//     response reports such keys in Gaps, so y is unreliable unless Gaps is empty.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -37,9 +37,9 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
-// Plain returns the name unchanged, or "" if the name has an invisible character or a leading or trailing
-// space. Such characters must be shown as labels (see Parts). Templates try Plain first, because it is much
-// faster than ranging over Parts.
+// Plain returns the name unchanged, or "" if the name has an invisible character or a leading or trailing space. The page
+// must replace each such character with a visible label (see Parts). Templates try Plain first, because it is much faster
+// than ranging over Parts.
 func (n *name) Plain() string {
 	if keytext.HasInvisible(n.text) {
 		return ""

@@ -123,8 +123,8 @@ const slowAfter = 300 * time.Millisecond
 // normally sends the page's top bar and form, so that the user sees something while waiting. topSent reports whether it
 // did. Once the top is sent, the HTTP status is 200, even if the calls fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
-	// If the cluster was unreachable, use a short timeout, unless the user has set one. The cluster may be back, but if
-	// not, the user should learn that quickly.
+	// If the cluster is known to be unreachable, try anyway, in case it has just come back. But use a short timeout, unless
+	// the user has set one, so that the user doesn't wait long for the error.
 	if p.isUnreachable() && !p.params.Has("timeout") {
 		return p.ask(s, slowAfter), false
 	}
@@ -167,8 +167,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page. If half is "top", it writes the top bar and the form. If half is "answer", it writes
-// the result. The last argument is that result, or nil if the top is sent before the result is ready.
+// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The last argument is
+// that result, or nil if the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page

@@ -55,8 +55,9 @@ type request interface {
 	GetTimeout() *durationpb.Duration
 }
 
-// fill sets the fields of req from the page's parameters, as the REST API would. It skips ownParams, which are the
-// parameters that the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to p.MaxTimeout.
+// fill sets the fields of req from the page's parameters, as the REST API would. It skips the parameters named in
+// ownParams, which the caller handles itself. If req then has a timeout, that becomes the page's timeout, up to
+// p.MaxTimeout.
 func (p *page) fill(req request, ownParams ...string) error {
 	params := maps.Clone(p.params)
 	for _, name := range ownParams {
@@ -71,9 +72,9 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second later than ctx. Before the service answers "safe to stop" or
-// "healthy", it double-checks the result, and the extra second is reserved for that check. Callers must also set the
-// request's Timeout field with [verdictTimeout], so that the service ends its other work by the original deadline.
+// withExtraSecond returns a context that ends one second later than ctx. The service uses that second to double-check a
+// "safe to stop" or "healthy" result. To keep the second free for this check, callers must also set the request's Timeout
+// field with [verdictTimeout], which makes the service end its other work by the deadline of ctx.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

@@ -95,9 +95,9 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes summarizes what is wrong with the partitions. Suppose that the list has five partitions, and the first three have
-// the same problem. The text names those three, followed by a colon and their problem. It ends with "2 other partitions
-// have a similar problem" for the rest.
+// causes summarizes what is wrong with the partitions. It states the first partition's problem, and names the first few
+// partitions with exactly that problem text. Partitions with any other text are only counted, as in "2 other partitions
+// have a similar problem".
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

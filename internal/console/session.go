@@ -67,8 +67,8 @@ func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 // SignedIn reports whether the browser has a valid session.
 func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" && !p.staleSession }
 
-// setSession stores token in the session cookies, or deletes them if token is empty. The cookies have no Path, so the
-// browser uses the directory of this request, which is /console with any prefix that a proxy adds.
+// setSession stores token in the session cookies, or deletes them if token is empty. The cookies set no Path, so the
+// browser scopes them to this request's directory: /console, preceded by any prefix that a proxy adds.
 func (p *page) setSession(token string) {
 	for part := range maxCookies {
 		cookie := &http.Cookie{

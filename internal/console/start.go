@@ -60,9 +60,8 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with the broker list filled in. It leaves the list unchanged if ListBrokers fails
-// or takes longer than slowAfter. The start page fetches the list only after the health check, so that a slow ListBrokers
-// can't delay the page's form.
+// withBrokers returns a copy of the page with the result of ListBrokers, if that call succeeds within slowAfter. The start
+// page loads the brokers this way, and not in [page.open], so that a slow ListBrokers can't delay its form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

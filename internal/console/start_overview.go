@@ -40,12 +40,12 @@ type brokerTile struct {
 // These limits keep the overview cheap for Kafka, because every visit to the start page builds it.
 const (
 	overviewTimeout = 2 * time.Second
-	// maxListedTwice is the largest number of groups for which the overview looks for rebalancing groups. That search makes
-	// the brokers list all their groups a second time. The first listing is needed to count the groups.
+	// If the cluster has more than maxListedTwice groups, the overview doesn't look for rebalancing groups. Finding those
+	// makes the brokers list all their groups a second time.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
-	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list
-	// all their groups even for a few examples.
+	// If the cluster has more than maxSampled groups, the overview omits the example groups. Getting even a few examples
+	// makes the brokers list all their groups, which is costly in such a cluster.
 	maxSampled  = 5_000
 	shownSample = 5
 )

@@ -62,7 +62,8 @@ type keyAtRisk struct {
 	Fate mark
 }
 
-// checkboxes returns a checkbox for each known broker and each given node id. The boxes of the given ids are checked.
+// checkboxes returns one checkbox per known broker, plus one for any other node id in checked. The ids in
+// checked are ticked.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
@@ -202,9 +203,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, waitCommand strin
 	}
 }
 
-// showUnknown fills in the page for the verdict UNKNOWN. Suppose that coordsvc can't tell whether broker 2 may stop, but
-// knows that the controller quorum is lost. A page titled "UNKNOWN" would sound too harmless. For such a definite fault,
-// the page shows the headline from the response's summary, on a colored background.
+// showUnknown fills in the page for the verdict UNKNOWN. If coordsvc knows of a definite fault, such as a lost controller
+// quorum, the page shows the headline from the response's summary, on a colored background. The title "UNKNOWN" would
+// sound too harmless for such a fault.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 

@@ -76,8 +76,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
-	// Warn about a SERVING or PARTITION_COUNT gap only if granting a missing ACL would fix it. These two checks are often
-	// incomplete even in a healthy cluster. Another part of the page reports real problems.
+	// Two kinds of gap are common even in a healthy cluster: coordsvc couldn't check whether coordinators serve their keys
+	// (SERVING), or whether a partition count has changed (PARTITION_COUNT). A real problem usually shows in another part of
+	// the page. So warn about these gaps only if granting a missing ACL would fix them.
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
 }
@@ -110,8 +111,8 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on several topics. Each gap (a
-// fact that coordsvc could not check) names one of the topics in its MissingAcl field.
+// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on the topics that the gaps
+// name in their MissingAcl fields. A gap is a fact that coordsvc could not check.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
 	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too

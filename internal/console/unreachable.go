@@ -14,10 +14,9 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. The
-// cluster's last error alone is no proof, because right after startup one address can fail while coordsvc is still
-// connecting to the others. So isUnreachable also checks each broker's state, if p.brokers is set. The start page doesn't
-// have that list yet.
+// isUnreachable reports whether the cluster is known to be unreachable. That is so if all brokers in p.brokers are down.
+// It is also so if p.Cluster showed a failure when this HTTP request began, unless a broker in p.brokers may still
+// respond: one address can fail while coordsvc is still connecting to the others. p.brokers is nil until it is loaded.
 func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
@@ -31,8 +30,8 @@ func allDown(list *coordsvcv1.ListBrokersResponse) bool {
 	return !slices.ContainsFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetState() != coordsvcv1.BrokerState_BROKER_STATE_DOWN })
 }
 
-// emptyFormAnswer returns the [answer] to show while the page's form is still empty, or an error if the cluster is
-// unreachable.
+// emptyFormAnswer returns the placeholder that a page shows as its [answer] before the user has filled in the form. It
+// fails if the cluster is unreachable.
 func (p *page) emptyFormAnswer(headline, text string) (*answer, error) {
 	if p.isUnreachable() {
 		return nil, errUnreachable

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// This file has the shared code for showing a verdict, which is the result of OkToStop or of IsWhole. Both results have
-// the same structure. The ok-to-stop page shows the first, and the start page shows the second.
+// This file has the shared code for showing a verdict. The ok-to-stop page shows the verdict of OkToStop, and the start
+// page shows that of IsWhole. Both verdicts have the same structure.
 
 type verdictRequest interface {
 	GetNodeIds() []int32
