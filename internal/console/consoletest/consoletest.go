@@ -90,8 +90,8 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	return site
 }
 
-// StartOutages is like [Start], but serves a different set of simulated clusters. Some have further kinds of outages, and
-// some are very large. [Start] omits these clusters, because few tests need them.
+// StartOutages is like [Start], but serves a different set of simulated clusters: very large ones, and ones with outages
+// that Start doesn't simulate. They are separate because few tests need them.
 func StartOutages(t *testing.T) *Site {
 	t.Helper()
 	twoDown := democluster.Scene("frozen")
