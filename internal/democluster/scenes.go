@@ -166,8 +166,8 @@ func playRedpanda(_ int32, resp kafkawire.Response) {
 }
 
 // playKafka27 edits the ApiVersions response, so that the brokers look like Kafka 2.7. coordsvc should then assume that
-// there is no controller quorum. It should also take min.insync.replicas literally. For example, a value of 2 blocks
-// acks=all writes to a partition with only one replica.
+// there is no controller quorum, and that the brokers don't cap min.insync.replicas at the number of replicas. Without
+// that cap, min.insync.replicas=2 blocks acks=all writes to a partition with only one replica.
 func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
@@ -179,7 +179,8 @@ func playKafka27(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// dropQuorumAPI simulates brokers that don't use ZooKeeper, but don't offer DescribeQuorum either.
+// dropQuorumAPI removes DescribeQuorum from ApiVersions responses. It simulates a cluster that runs without ZooKeeper, but
+// whose controller quorum coordsvc cannot inspect.
 func dropQuorumAPI(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyDescribeQuorum })

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes returns layouts for [Scene], keyed by name. They simulate states that the list of brokers alone doesn't
-// explain, such as a failed disk or a lost controller quorum.
+// sickScenes returns layouts for [Scene], keyed by name. They simulate states that go beyond which brokers are up or down,
+// such as a failed disk or a lost controller quorum.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}
@@ -67,7 +67,8 @@ func failDiskOfOne(_ int32, resp kafkawire.Response) {
 	})
 }
 
-// failDiskOfTwo simulates a failed disk on broker 2 that held the only replica of partition 43 of each internal topic.
+// failDiskOfTwo simulates a failed disk on broker 2. The disk held the only replica of partition 43 of each
+// internal topic.
 func failDiskOfTwo(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) {
 		if two := []int32{2}; p.Partition == 43 {
@@ -101,8 +102,8 @@ func cutOffOne(node int32, resp kafkawire.Response) {
 	})
 }
 
-// missTopic makes every second DescribeConfigs request for the named topic fail as if the topic were unknown. The first
-// request fails.
+// missTopic makes every second DescribeConfigs request for the named topic fail as if the topic were unknown: the first,
+// the third, and so on.
 func missTopic(name string) func(int32, kafkawire.Response) {
 	var requests atomic.Int32
 	return func(_ int32, resp kafkawire.Response) {

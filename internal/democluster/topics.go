@@ -53,8 +53,8 @@ func (c *Cluster) describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawi
 	return resp
 }
 
-// describeACLs answers DescribeAcls. If the layout hides a topic from coordsvc, the cluster must seem to have an
-// authorizer, so the response is an empty list of ACLs. Otherwise the response is SECURITY_DISABLED.
+// describeACLs answers DescribeAcls. Normally it returns SECURITY_DISABLED, like a cluster without an authorizer. If the
+// layout hides a topic from coordsvc, the cluster must seem to have an authorizer, so it returns an empty list of ACLs.
 func (c *Cluster) describeACLs() kafkawire.Response {
 	if slices.ContainsFunc(c.layout.Topics, func(t Topic) bool { return t.Hidden }) {
 		return new(kafkawire.DescribeACLsResponse)
