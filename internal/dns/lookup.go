@@ -78,8 +78,8 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 // distinguishes SERVFAIL from an unreachable name server only by an undocumented message. A unit test in
 // resolver_test.go fails if Go changes that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
-	// systemd-resolved uses SERVFAIL for "no such host" only if the queried name has no dots. The caller's name is not
-	// always the queried one: an SRV lookup of "CORP" queries "_kerberos._tcp.CORP". So look for dots in failed.Name too.
+	// systemd-resolved uses SERVFAIL for "no such host" only if the queried name has no dots. The argument "name" is not
+	// always the queried name: an SRV lookup of "CORP" queries "_kerberos._tcp.CORP". So look for dots in failed.Name too.
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".")
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }

@@ -34,9 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith lets a caller's timeout pause while shared work, such as a token fetch, is waiting for DNS. The shared work
-// reports its DNS waits to w, but the caller has its own Watch in ctx. ShareWith forwards the waits from w to the caller's
-// Watch, until stop is called. Don't pass a ctx that holds w itself.
+// ShareWith makes the caller's own Watch in ctx see each DNS wait that w records, until stop is called. Use it when w
+// watches shared work, such as a token fetch, so that the caller's timeout can pause while that work waits for DNS. Don't
+// pass a ctx that holds w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
