@@ -52,9 +52,8 @@ const (
 	maxKeys   = 100       // the limit on keys in a store, because reading each key decrypts the certificates again
 )
 
-// checkRounds returns an error if the MAC of a PKCS #12 store declares more than maxRounds hash iterations. Checking the
-// password of such a store could take minutes. It doesn't check the separate iteration counts for encryption and for a MAC
-// in the format of RFC 9579.
+// checkRounds returns an error if a PKCS #12 store asks for more than maxRounds hash iterations, because checking its
+// password could take minutes. It checks only the field MAC.Rounds, and not the store's other iteration counts.
 func checkRounds(content []byte) error {
 	var store pfx
 	if _, err := asn1.Unmarshal(content, &store); err == nil && store.MAC.Rounds > maxRounds {

@@ -91,9 +91,9 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 // only after it has verified the password.
 const severalKeys = "pkcs12: expected exactly one key bag"
 
-// chainOf returns the certificate that matches a private key, followed by the certificate's issuers. In a TLS handshake,
-// the server says which issuers it accepts. The client then picks the first key with such an issuer in its chain. So the
-// chain must not include the store's other certificates, which could make the wrong key look acceptable.
+// chainOf returns the certificate that matches a private key, followed by the certificate's issuers. It leaves out the
+// store's other certificates. In a TLS handshake, the client picks the first key whose chain has an issuer that the server
+// accepts. So if the store has several keys, an unrelated certificate in a chain could make the client pick the wrong key.
 func chainOf(key any, certificates []*x509.Certificate) []*x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
