@@ -18,9 +18,9 @@ const (
 	labelEncrypted   = "ENCRYPTED PRIVATE KEY"
 )
 
-// CACertificates returns the certificates in a CA file. If Go can't parse some of them, it logs a warning with their
-// subjects, and returns the rest. It fails if a certificate is too damaged to read its subject, or if no certificate is
-// left. The error is a *reload.Error.
+// CACertificates returns the certificates in a CA file. It skips those that Go can't parse, and logs a warning with their
+// subjects. It fails if a certificate is so damaged that its subject can't be read, or if no certificate is left. The
+// error is a *reload.Error.
 func CACertificates(file reload.File, content []byte, logger *slog.Logger) ([]*x509.Certificate, error) {
 	found, err := readCACertificates(content, logger.With("setting", file.Setting, "file", file.Path))
 	if err != nil {

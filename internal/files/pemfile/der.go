@@ -7,8 +7,8 @@ import (
 	"math/big"
 )
 
-// isDER reports whether content is binary (DER) rather than PEM text. DER begins with the byte 0x30, but that is also the
-// character "0", so the first byte alone doesn't decide.
+// isDER reports whether content is binary (DER) rather than PEM text. DER begins with the byte 0x30, but so can a PEM
+// file: 0x30 is the character "0", and any text may precede the first block. So isDER also checks the length that follows.
 func isDER(content []byte) bool {
 	if len(content) < 2 || content[0] != 0x30 {
 		return false

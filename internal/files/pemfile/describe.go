@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// formatHint returns the end of an error message about a file without the expected PEM block. It says what the file
-// seems to be instead, such as a Java keystore, or is "" if the format is not recognized.
+// formatHint returns a suffix for the error about a file without the expected PEM block. The suffix says what the file
+// seems to be instead, such as a Java keystore. If it doesn't recognize the format, formatHint returns "".
 func formatHint(content []byte) string {
 	start := bytes.TrimSpace(content)
 	if len(start) == 0 {
