@@ -1,5 +1,5 @@
-// Package textfile decodes text files in the forms that editors save them in: UTF-8 with or without a byte order mark,
-// or Windows' UTF-16, and with or without a final line break.
+// Package textfile decodes text files as editors save them. A file may be in UTF-8, with or without a byte order mark, or
+// in Windows' UTF-16. The final line break is optional.
 package textfile
 
 import (
@@ -32,8 +32,8 @@ func Decode(content []byte) (string, error) {
 	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // most text is at least half zero bytes in UTF-16 and UTF-32
 		return "", errors.New("it looks like UTF-16 without a byte order mark, or UTF-32; save it as UTF-8")
 	}
-	// Look for the first badly encoded character. Bad UTF-8 is still in the text, while bad UTF-16 has been decoded as
-	// U+FFFD. IndexRune finds either one. A valid UTF-8 file may contain a genuine U+FFFD, so never reject such a file.
+	// Find the first badly encoded character. Decoding left invalid UTF-8 bytes unchanged, and turned invalid UTF-16 into
+	// U+FFFD. IndexRune with RuneError matches both. If the file is valid UTF-8, any U+FFFD is genuine, so accept the file.
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
 		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
 	}
