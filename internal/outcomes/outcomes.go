@@ -15,8 +15,9 @@ func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 		return resp.GetOutcomes()
 	}
 
-	// At this point, the verdict isn't SAFE, or the stop would break the controller quorum. Good news could then mislead,
-	// because the replacement broker may be down, or leader elections may fail. So keep only the predicted failures.
+	// At this point, the verdict isn't SAFE, or the stop would break the controller quorum. A prediction that another broker
+	// takes over could then mislead, because that broker may be down, or leader elections may fail. So keep only the
+	// predicted failures.
 	return slices.DeleteFunc(slices.Clone(resp.GetOutcomes()), func(o *coordsvcv1.StopOutcome) bool {
 		return o.GetFate() != coordsvcv1.Fate_NO_COORDINATOR && o.GetFate() != coordsvcv1.Fate_COMMITS_FAIL
 	})
