@@ -1,8 +1,8 @@
 // Package remote is the REST client with which the commands call a coordsvc service when --server is set.
 //
-// A Client offers the RPCs that the commands use, with the same signatures as the in-process service. Its errors are gRPC
-// statuses too, but a call whose context has ended returns the context's error. If the service can't be used, the error's
-// message gives the cause in one sentence (failures.go).
+// A Client offers the RPCs that the commands use. Like the in-process service, whose signatures it shares, it returns gRPC
+// statuses as errors. But a call whose context has ended returns the context's error. If the service is unreachable or
+// otherwise unusable, the error's message gives the cause in one sentence (failures.go).
 package remote
 
 import (

@@ -181,8 +181,8 @@ func detail[T proto.Message](s *status.Status) (found T) {
 
 const tooOld = "the service at %s is too old for this %s; upgrade it, or connect to Kafka directly"
 
-// serviceError turns an error status from the service into an error for the user. The service's messages for a failed
-// authentication, an unknown field and an unknown path are written for API programmers, so serviceError rewords them. It
+// serviceError turns an error status from the service into an error for the user. It rewords three messages
+// that are written for API programmers: a failed authentication, an unknown field and an unknown path. It
 // returns any other status unchanged.
 func (c *Client) serviceError(ctx context.Context, path string, req proto.Message, s *status.Status) error {
 	info := detail[*errdetails.ErrorInfo](s)
