@@ -85,7 +85,7 @@ func policy(a *access, clusters Clusters) step {
 	}
 }
 
-// clusterOf returns the name of the Kafka cluster that req is for, or an error if req selects no cluster that the caller
+// clusterOf returns the name of the Kafka cluster that req is for. It fails unless req selects a cluster that the caller
 // may see. It returns "" if req has no cluster field, or if the selected cluster is configured without a name.
 func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })

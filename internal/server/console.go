@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageMemoryFactor accounts for a console page's HTML, which contains several escaped copies of each key. For example, a
-// form of 1 MiB reserves as much memory as an API request of 4 MiB. To make up for this, a form may be only a quarter as
-// large as an API request.
+// pageMemoryFactor is how many times more memory a console request reserves per byte than an API request, because the
+// page's HTML contains several escaped copies of each key. A form's size limit is divided by the same factor, so that the
+// largest form reserves no more than the largest API request.
 const pageMemoryFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

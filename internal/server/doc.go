@@ -24,13 +24,12 @@
 //   - A reservation is the estimated memory that the server sets aside for one call. The call's permit holds it. All
 //     reservations together must fit into MaxMemory.
 //   - An inspection is an expensive call: ListKeys, ListPartitions, OkToStop, IsWhole, or a lookup with explanations.
-//     After getting its permit, an inspection takes slots, and then waits for a turn.
 //   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, inspections may use a
 //     quarter of MaxCallsInFlight.
-//   - A slot counts one inspection against a share, whether the inspection is waiting or running. An inspection takes a
-//     slot in each share that applies, such as its cluster's and the whole server's.
-//   - A turn lets an inspection stop waiting and start running. Until then, the inspection stays in a queue while
-//     others finish (turns.go).
+//   - A slot is one place in a share. After getting its permit, an inspection takes a slot in each share that applies,
+//     such as its cluster's and the whole server's. It holds its slots whether it is waiting or running.
+//   - A turn is permission to run. An inspection that has its slots waits in a queue for its turn, while others
+//     finish (turns.go).
 //
 // # Adding an RPC
 //
@@ -47,8 +46,8 @@
 //     (memory.go). If the RPC returns a list, add it to service.IsList.
 //
 // If you skip step 3 or step 4, the code doesn't compile. A test fails if the access rule (step 5) or a limit (step 7) is
-// missing. When you design the request in step 1, avoid nested messages other than Duration, because REST can't read them.
-// REST parses the fields from the URL query or the JSON body, according to their types in the .proto file.
+// missing. REST parses a request's fields from the URL query or the JSON body, according to their types in the .proto
+// file. The only nested message that it can parse is Duration, so avoid others when you design the request in step 1.
 //
 // If you add a field to the result of a lookup, also add it to internal/apicodec, which encodes those results by hand.
 //

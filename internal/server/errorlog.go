@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// errorLog returns a logger for what net/http reports outside of handlers. The handshakeLog may be nil if the port has no
-// TLS.
+// errorLog returns a logger for net/http's own errors, which occur outside of handlers. If the port has no
+// TLS, handshakes may be nil.
 func errorLog(logger *slog.Logger, handshakes *handshakeLog) *log.Logger {
 	return log.New(httpErrors{logger, handshakes}, "", 0)
 }

@@ -100,8 +100,8 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 // time.Duration, which overflows at 292 years.
 const longestSeconds = 1_000_000_000
 
-// requireKey returns an error if the request type has a field named key, but neither the path nor the query sets it. The
-// empty string is a legal key, so a forgotten parameter would otherwise look up that key.
+// requireKey returns an error if the request type has a field named "key", but neither the path nor the query sets it.
+// Without this check, a request that forgot the parameter would look up the empty string, which is a legal key.
 func (f *requestFields) requireKey() error {
 	const name = "key"
 	_, inPath := f.path[name]
@@ -133,8 +133,8 @@ func (f *requestFields) fill() error {
 	return nil
 }
 
-// dropLeadingZeros removes the leading zeros from each number, so that 02 becomes 2, because the gateway rejects 02.
-// Scripts send such numbers when they take a broker id from a host name.
+// dropLeadingZeros removes the leading zeros from each number, so that 02 becomes 2, because the REST gateway rejects 02.
+// Scripts send such numbers when they take a broker id from a host name such as kafka-02.
 func dropLeadingZeros(numbers []string) {
 	for i, text := range numbers {
 		if n, err := strconv.Atoi(text); err == nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file refuses a GET whose body contains fields that its URL doesn't. Ansible and PowerShell send a GET by default,
-// even if they are given a body. If coordsvc ignored that body, it would answer a different question than the caller
-// asked, perhaps about another cluster.
+// This file refuses a GET if its body has fields that are missing from its URL. Ansible and PowerShell send a GET by
+// default, even if they are given a body. coordsvc takes a GET's fields only from the URL, so it would answer a different
+// question than the caller asked, perhaps about another cluster.
 
 // emptyBodies are the bodies that clients send when they have no fields to send.
 var emptyBodies = []string{"", "null", "[]", `""`}

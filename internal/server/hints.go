@@ -14,8 +14,8 @@ import (
 // that misreads its input file gets nearly every key wrong.
 const keysToCheck = 100
 
-// addKeyHint adds a hint to the REST response to a lookup if a key looks like a mistake, such as several keys in one
-// string.
+// addKeyHint sets the hint in a lookup's REST response if a requested key looks like a mistake, such as
+// several keys in one string.
 func addKeyHint(ctx context.Context, _ http.ResponseWriter, resp proto.Message) error {
 	call := restCallOf(ctx)
 	keyHint := hintForURL

@@ -31,8 +31,8 @@ const (
 
 // These limits are fixed, because nobody needs to change them.
 const (
-	// maxHeaderBytes limits the headers of a request on the gRPC and REST ports. It leaves room for the longest key,
-	// whose 32,767 bytes become 98,301 bytes in a URL if all of them are percent-encoded.
+	// maxHeaderBytes limits the headers of a request, including its URL, on the gRPC and REST ports. It leaves room for a
+	// URL with the longest key, whose 32,767 bytes become 98,301 bytes if all of them are percent-encoded.
 	maxHeaderBytes = 128 << 10
 
 	// maxConcurrentStreams limits the concurrent calls on one gRPC connection. Further calls don't fail, but wait in the
@@ -60,8 +60,8 @@ const (
 	readBodyTimeout   = 20 * time.Second
 	busyBodyTimeout   = 2 * time.Second
 
-	// writeSlack is the extra time that an HTTP request gets for writing its response. It must be enough for the largest
-	// response.
+	// writeSlack is the time that an HTTP request gets for writing its response, on top of the time for reading the body and
+	// running the call. It must be enough for the largest response.
 	writeSlack = 20 * time.Second
 
 	adminIdleTimeout = 2 * time.Minute
@@ -86,8 +86,8 @@ const (
 // the server reads anything. Long messages are still fast: once the server starts to read a message, grpc-go lets the
 // client send the whole message.
 //
-// Connections have a maximum age, so that clients behind a load balancer find new instances. At that age, the calls in
-// flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
+// Connections have a maximum age, so that clients behind a load balancer reconnect and also reach new coordsvc instances.
+// At that age, calls in flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
@@ -138,13 +138,14 @@ func newLimiter(cfg Config) *limiter {
 	return l
 }
 
-// A permit is what an admitted call holds: one place under the limit on calls in flight, and the memory reserved for the
-// call. It must be released when the call no longer needs that memory.
+// A permit holds the resources of an admitted call: one place under the limit on calls in flight, and the memory reserved
+// for the call. The permit must be released when the call no longer needs that memory.
 type permit struct {
 	limits *limiter
 	memory reservation
-	// Each cluster, and each kind of call, may use only part of the server's limits: its share (shares.go). onReleaseShare
-	// stops counting this call against its shares. It is nil if the call isn't counted against any.
+	// onReleaseShare stops counting this call against the shares of its cluster and of its kind of call. A
+	// share is the part of the server's limits that one cluster or one kind of call may use (shares.go). The
+	// field is nil if no share counts the call.
 	onReleaseShare func()
 }
 
@@ -198,8 +199,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// Suppose that a console page calls IsWhole and then ListKeys. Both calls use the same [permit]. IsWhole is finished
-			// by now, but still counts against its cluster's limits. Stop counting it before ListKeys starts.
+			// A console page uses one [permit] for several calls in a row, such as IsWhole and then ListKeys. Any previous call
+			// has finished by now, so stop counting it against its cluster's limits.
 			permit.releaseShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
@@ -226,8 +227,8 @@ func admission(l *limiter) step {
 	}
 }
 
-// readCheck reads the request of a gRPC health check. Anybody can send health checks without credentials, so readCheck
-// limits how many of these requests the server reads from one connection at the same time.
+// readCheck reads the request of a gRPC health check. Each read takes memory, and anybody can send health checks without
+// credentials. So readCheck limits how many of these requests the server reads from one connection at the same time.
 func (l *limiter) readCheck(ctx context.Context) error {
 	leave, err := l.streams.enter(ctx)
 	if err != nil {
@@ -242,7 +243,8 @@ func (l *limiter) readCheck(ctx context.Context) error {
 	return nil
 }
 
-// reportLimit calls Config.OnLimit if the ErrorInfo of err names the setting of an exceeded limit. It returns err unchanged.
+// reportLimit calls Config.OnLimit if err says that a limit was exceeded, that is, if its ErrorInfo has a "setting" entry.
+// It returns err unchanged.
 func (l *limiter) reportLimit(err error) error {
 	if err == nil {
 		return nil
@@ -304,8 +306,8 @@ func overloaded(cause, setting string, limit int64, message string) error {
 	return detailedError(codes.ResourceExhausted, message, info, &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Second)})
 }
 
-// limitError returns the error for a request that is too big for a limit even on an idle server. Unlike OVERLOADED, the
-// error is marked as not retriable.
+// limitError returns the error for a request that would exceed a limit even if the server were idle. Unlike OVERLOADED,
+// the error is marked as not retriable.
 func limitError(code codes.Code, reason, setting string, limit int64, message string, details ...protoadapt.MessageV1) error {
 	return detailedError(code, message, append([]protoadapt.MessageV1{limitInfo(reason, false, setting, limit)}, details...)...)
 }

@@ -54,8 +54,9 @@ const smallCall = 256 << 10
 // no memory limit of its own.
 const defaultMemory = 1 << 30
 
-// Memory returns the memory limit for all calls together, in bytes. That is MaxMemory, if it is set. Otherwise the value
-// is derived from the Go runtime's limit, or from a default if the runtime has none.
+// Memory returns the memory limit for all calls together, in bytes. It returns MaxMemory if that is set. The default is
+// half of GOMEMLIMIT, or defaultMemory if GOMEMLIMIT is not set. Either default is raised if necessary, so that the
+// largest allowed lookup fits, provided that it asks for no explanations.
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory
@@ -70,17 +71,18 @@ func chooseMemory(processLimit, largestCall int64) int64 {
 		return max(defaultMemory, minMemory(largestCall))
 	}
 
-	// Calls get half of the process's memory, and Kafka's responses get the other half (service.LimitResponses). Nothing is
-	// set aside for garbage, because the memory that a call reserves already includes the call's garbage.
+	// Half of the process's memory is for the calls that we serve, and half for responses from Kafka
+	// (service.LimitResponses). The garbage collector needs no share, because each call's reservation already covers the
+	// garbage that it creates.
 	return max(processLimit/2, minMemory(largestCall))
 }
 
-// minMemory returns the lowest memory limit under which a call of largestCall bytes can run. It adds a third, because a
-// large call may use only three quarters of the limit (see smallCall).
+// minMemory returns the lowest memory limit that admits a call needing largestCall bytes of memory. A large call may use
+// only three quarters of the limit (see smallCall), so the limit must be four thirds of largestCall.
 func minMemory(largestCall int64) int64 { return largestCall + largestCall/3 + 1 }
 
-// largestCall estimates the memory of the largest allowed lookup without explanations, which has MaxMessageBytes bytes and
-// MaxKeys keys.
+// largestCall estimates the memory for the largest allowed lookup without explanations. Such a lookup has MaxMessageBytes
+// bytes and MaxKeys keys.
 func (c Config) largestCall() int64 {
 	return memoryPerByte*int64(c.MaxMessageBytes) + memoryPerKey*int64(c.MaxKeys)
 }
@@ -88,9 +90,9 @@ func (c Config) largestCall() int64 {
 // memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns the limit on total memory use that applies when a call asks for memory. A large call may fill only
-// three quarters of m.max, so that there is still room for small calls (see smallCall). The argument is the call's size,
-// and all amounts are in bytes.
+// limitFor returns how much memory all calls together may use after admitting a call of the given size. For
+// a large call, that is only three quarters of m.max, so that there is still room for small calls (see
+// smallCall). All amounts are in bytes.
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -115,9 +117,8 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that is refused for lack of memory. The first argument goes
-// into the error's details, and identifies the limit that was reached, such as CALL_MEMORY. The second
-// argument begins the error message.
+// full returns the OVERLOADED error for a call that is refused for lack of memory. The error's message begins with
+// problem. Its details contain cause, which identifies the limit that was reached, such as CALL_MEMORY.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

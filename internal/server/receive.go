@@ -25,8 +25,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-// This file reads the request of a gRPC call, which is normally the job of grpc-go's RecvMsg. RecvMsg would read the
-// whole message before authentication, and its error for a message that is too large has no details
+// This file reads the request of a gRPC call without grpc-go's RecvMsg, for two reasons. RecvMsg would read the whole
+// message before authentication, and its error for a message that is too large has no details
 // (docs/adr/0006-reading-grpc-requests.md).
 
 // messageStream lists the methods of grpc-go's transport stream that we need. grpc-go does not document them, so a new
@@ -65,8 +65,9 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 }
 
 // readAfterAuth keeps the server from decoding the requests of unauthenticated clients. Decoding is costly: a request can
-// hold millions of empty keys, each of which takes 2 bytes on the wire but 16 in memory. gRPC decodes a request before any
-// interceptor runs, so readAfterAuth returns a copy of the service that leaves the decoding to [admission].
+// hold millions of empty keys, each of which takes 2 bytes on the wire but 16 in memory. gRPC normally decodes a request
+// before any interceptor runs. So readAfterAuth returns a copy of the service descriptor whose handlers leave the decoding
+// to the [admission] interceptor, which runs after authentication.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",

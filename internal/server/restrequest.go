@@ -44,8 +44,8 @@ func restCallOf(ctx context.Context) *restCall {
 }
 
 // admit counts this HTTP request against the limit on calls in flight, and returns its [permit]. A console page makes
-// several API calls in one HTTP request, so later calls get the same permit. A response occupies memory until it has been
-// sent, so the permit is normally held until ServeHTTP ends (but see [restCall.releasePermitEarly]).
+// several API calls in one HTTP request, and they all share one permit. A response occupies memory until it has been sent,
+// so the permit is normally held until ServeHTTP ends (but see [restCall.releasePermitEarly]).
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -53,20 +53,20 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the [permit] of a call that has failed with RESOURCE_EXHAUSTED, before the response is
-// written. Otherwise, a client that keeps retrying could fill the limit on calls in flight with refused calls, and lock
-// out other clients.
+// releasePermitEarly releases a call's [permit] without waiting for the response to be written. Use it when the call has
+// failed with RESOURCE_EXHAUSTED. If refused calls counted as in flight until their responses were written, a client that
+// keeps retrying could fill the limit on calls in flight, and lock out other clients.
 func (c *restCall) releasePermitEarly() {
-	// A console page makes several API calls, which together count as one call in flight. More calls may follow the failed
-	// one. So the page stays counted until its HTTP request ends.
+	// All API calls of a console page share one permit, and the page may make more calls after one has failed. Those calls
+	// still need the permit, so a page keeps it until its HTTP request ends.
 	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil
 	}
 }
 
-// read fills c.request from the query of a GET or the body of a POST, and implements unreadRequest. The console fills in
-// its API requests itself, so for a console page, read only checks limits and reserves memory.
+// read implements unreadRequest. It fills c.request from the query of a GET or the body of a POST. For a console page, it
+// only checks limits and reserves memory, because the console fills in its API requests itself.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
 	if c.isConsolePage {
 		return c.reservePage(l, memory)
@@ -165,8 +165,8 @@ func unescapeQuery(raw string) (string, error) {
 // readBody reads the request body. It first reserves memory for the Content-Length, so that a body that doesn't fit is
 // refused before it is read.
 //
-// After an error, readBody deliberately doesn't clear the read deadline. net/http reads the rest of a short body before
-// it sends the response, and the deadline limits how long that can take.
+// After an error, readBody deliberately doesn't clear the read deadline. If only a little of the body is still unread,
+// net/http reads it before sending the response, and the deadline limits how long that can take.
 func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	limit, length := int64(l.maxMessageBytes), c.r.ContentLength
 	if length > limit {
@@ -212,7 +212,8 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 }
 
-// A body's buffer starts with at most firstRead bytes, and grows by at least that much each time it fills.
+// firstRead is the largest initial size of the buffer for a request body, in bytes. A body that declares a shorter length
+// gets a smaller buffer. Each time the buffer fills, it grows by at least firstRead.
 const firstRead = 16 << 10
 
 // charsets are the accepted values of a body's charset: none, UTF-8, or its subset ASCII.

@@ -43,8 +43,8 @@ type Config struct {
 	MaxKeys int
 
 	// MaxMemory limits the estimated memory of all calls in flight, in bytes (see memory.go). 0 means half of the Go
-	// runtime's memory limit, or 1 GiB if the runtime has no limit. That default is raised if the largest allowed lookup
-	// without explanations needs more.
+	// runtime's memory limit, or 1 GiB if the runtime has no limit. If necessary, that default is raised to fit one lookup
+	// of the maximum size (not counting explanations).
 	MaxMemory int64
 
 	// MaxCallsInFlight limits the number of concurrent calls, gRPC and REST together. Further calls
@@ -239,8 +239,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		Handler:           rest,
 		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
-		// Both ReadTimeout and WriteTimeout start when the request arrives, so WriteTimeout must leave time for
-		// the handler to run.
+		// net/http starts both ReadTimeout and WriteTimeout when the request arrives, and they keep running while the handler
+		// works. So both include cfg.MaxTimeout, the longest time that an API call may take.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,

@@ -39,8 +39,8 @@ type shareLimiter struct {
 	waiting quota // the memory of the inspections that are waiting in a queue
 	kept    quota // the memory of the lists that the service keeps for later pages
 
-	// runningLists limits the memory of the ListKeys and ListPartitions calls that are running. runningOthers limits the
-	// memory of all other running inspections. Both limits apply to all clusters together.
+	// runningLists limits the memory of running ListKeys and ListPartitions calls. runningOthers does the same for the other
+	// inspections: OkToStop, IsWhole and lookups with explanations. Both limits apply to all clusters together.
 	runningLists, runningOthers quota
 }
 
@@ -145,8 +145,8 @@ func (s *shareLimiter) admitLookup(p *permit, cluster string) error {
 	heldByCluster := c.lookups.Add(need) - need
 	p.onReleaseShare = func() { c.lookups.Add(-need) }
 
-	// Suppose that all calls together may use 100 MB, and this cluster's earlier lookups hold 51 MB. Only 49 MB remain for
-	// the other clusters. To protect them, refuse a lookup once its cluster holds more memory than is still free.
+	// Refuse a lookup once its cluster holds more memory than is still free, so that the other clusters have room. For
+	// example, if all calls together may use 100 MB, refuse when this cluster's earlier lookups hold 51 MB.
 	if heldByCluster > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.releaseShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")
@@ -154,8 +154,8 @@ func (s *shareLimiter) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. It repeats
-// the timeout rules of package service, except for the safety margin that package service leaves before a deadline.
+// timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. It roughly
+// follows the rules of package service, but doesn't subtract a safety margin from the call's deadline.
 func (s *shareLimiter) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {

@@ -15,8 +15,8 @@ import (
 // maxRunning is the maximum number of calls from one queue that run at the same time.
 const maxRunning = 16
 
-// A queue limits the total memory of the inspections that are running. An inspection is a call that lists keys or
-// partitions, a check such as OkToStop, or a lookup with explanations. An inspection that doesn't fit waits until others
+// A queue limits the total memory of the inspections that are running. Three kinds of calls are inspections: lists of keys
+// or partitions, checks such as OkToStop, and lookups with explanations. An inspection that doesn't fit waits until others
 // have finished. Each cluster has one queue for list calls (see [service.IsList]), and one for the other inspections.
 type queue struct {
 	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
@@ -43,8 +43,8 @@ type inspection struct {
 	running int64 // how much of queue.running the call holds
 }
 
-// admit waits up to timeout until the call's queue has room for it, and then reserves the memory that the call needs to
-// run. It fails immediately if too many inspections are already running or waiting.
+// admit waits up to timeout for the call's turn to run (see [queue]), and then reserves the memory that the call needs. It
+// fails at once if too many calls are already running or waiting.
 func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeout time.Duration) error {
 	i.queue = c.others
 	slots := []*quota{&c.slots, &i.shares.slots}
