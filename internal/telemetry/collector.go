@@ -27,8 +27,8 @@ type Sources struct {
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
 // maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
-// lowest ids get one. The rest are added up under the label value "other". The metric for failed disks is an exception.
-// Among the remaining brokers, it lists each one with a failed disk, and omits the others.
+// lowest ids get one. Brokers beyond the limit are added up under the label value "other". The metric for failed disks has
+// no such sum: a broker beyond the limit gets its own series if it has a failed disk, and no series otherwise.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
@@ -177,7 +177,7 @@ func (ch scrape) collectBrokers(all []pool.BrokerStatus) {
 }
 
 // countBrokers counts the reachable and unreachable brokers. Entries with the same node id count as one broker. A
-// bootstrap address without a node id, such as a load balancer, is normally left out.
+// bootstrap address without a node id, such as a load balancer, can count only if no broker with a known id is reachable.
 func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 	isReachable := map[int32]bool{}
 	workingAddresses := 0

@@ -36,7 +36,7 @@ func logOpenTelemetry(logger *slog.Logger) {
 }
 
 // otelLog is the slog handler for OpenTelemetry's own messages. The attributes of a message can quote environment
-// variables, so otelLog drops all attributes except errors about a file.
+// variables, which may hold secrets. So otelLog drops all attributes except errors about a file.
 type otelLog struct{ slog.Handler }
 
 // level returns the level at which coordsvc logs a message from OpenTelemetry. Errors and warnings are logged as warnings,

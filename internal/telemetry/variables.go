@@ -13,14 +13,14 @@ const (
 
 // ignoredVariables lists the standard OpenTelemetry environment variables that coordsvc ignores, and what to do instead.
 // Some platforms set these variables in every container. If coordsvc honored them, existing installations on those
-// platforms would change their behavior unasked.
+// platforms would change their behavior unasked. The two PROTOCOL variables are ignored only in part (see below).
 var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_SDK_DISABLED", onOrOff},
 	{"OTEL_TRACES_EXPORTER", onOrOff},
 	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
 	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
 	// coordsvc always sends traces over HTTP, so the next two variables can't select another transport. They affect only the
-	// encoding: with http/json, the exporter library sends JSON.
+	// encoding: if one is set to http/json, the exporter library sends JSON.
 	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
