@@ -55,8 +55,8 @@ var oddities = []oddity{
 }
 
 // listOddities holds the checks for likely mistakes in keys that were read one per line. Each key gets a warning only from
-// the first check that matches. A comment line may also contain commas or tabs, which other checks look for. That is why
-// isComment comes first.
+// the first check that matches. So isComment must come first: otherwise a comment line that contains commas or tabs would
+// get a warning about those instead.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
 // jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks to the
@@ -112,8 +112,8 @@ func isRow(key string) bool {
 // dashes and underscores.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
-// isHeader reports whether a line is one of the column titles in headers. In an upper-case line such as "GROUP TOPIC
-// PARTITION", only the first word is compared.
+// isHeader reports whether key, a line of input, is a known column title (see the variable headers). In an upper-case line
+// such as "GROUP TOPIC PARTITION", only the first word is compared.
 func isHeader(key string) bool {
 	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
 		key = first
