@@ -15,8 +15,8 @@ import (
 
 const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}{1,3}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
 
-// words matches a name that consists of ordinary words. It is compiled at its first use, because its Unicode classes are
-// large and most commands never need it.
+// words matches a name that is shaped like words, such as "myKeyStore" or "prod-2.pem", rather than like a random secret.
+// It is compiled at its first use, because its Unicode classes are large and most commands never need it.
 var words = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
 })
@@ -86,9 +86,8 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, for a name that may be a secret pasted by mistake. Error messages later pass the result to
-// [Path], which hides suspected secrets. A directory in front could make a secret look like an ordinary path. So Join
-// leaves out dir if the name looks secret and the file doesn't exist.
+// Join is like filepath.Join, except that it leaves out dir if name looks like a secret and the joined path doesn't exist.
+// With a directory in front, [Path] could mistake the secret for an ordinary path, and show it in error messages.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path

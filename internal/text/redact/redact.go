@@ -1,5 +1,5 @@
-// Package redact removes secrets from values that shouldn't contain any. A secret can end up in another setting if a
-// line break or a quote is missing from a file, or if someone pastes a whole connection string.
+// Package redact removes secrets from values that shouldn't contain any. A secret can end up in the value of an ordinary
+// setting if a line break or a quote is missing from a file, or if someone pastes a whole connection string.
 package redact
 
 import (
