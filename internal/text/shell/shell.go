@@ -58,8 +58,8 @@ func Flag(name, value string) []string {
 func escape(word string) string {
 	var text strings.Builder
 	for _, b := range []byte(word) {
-		// Suppose that we wrote an apostrophe as \', and the user pasted the command into dash. That shell lacks
-		// $'…', so the apostrophe would end the quoting. An octal escape avoids this. Escaping "!" prevents
+		// Write an apostrophe as an octal escape, not as \'. A shell without $'…', such as dash, would take \'
+		// as the end of the quotes, and could run the rest of the word as a command. Escape "!" too, to prevent
 		// history expansion in old shells.
 		if b < ' ' || b > '~' || b == '\'' || b == '\\' || b == '!' {
 			fmt.Fprintf(&text, `\%03o`, b)
