@@ -13,8 +13,8 @@ type Typed struct {
 }
 
 // NewTyped prepares a name that the user has typed, for comparison with known names. The length of the name after [Fold]
-// decides how many typos a match may have. A name of 3 to 7 bytes may have one typo, and a name of 8 to 100 bytes
-// (maxNameLength) may have two. A shorter or longer name may have none.
+// decides how many typos a match tolerates: one for 3 to 7 bytes, and two for 8 to 100 bytes (maxNameLength). For any
+// other length, the folded names must match exactly.
 func NewTyped(name string) *Typed {
 	t := &Typed{folded: Fold(name)}
 	switch n := len(t.folded); {
@@ -90,9 +90,9 @@ func countSlips(a, b Folded) int {
 		return 1
 	}
 
-	// Suppose that "timeout" was typed as "tumeoot". Without the common prefix and suffix, the names are "imeou" and
-	// "umeoo". If there are exactly two typos, they must now be at the two ends. So skip each possible typo at the start,
-	// and let differAtEnd look for the second one.
+	// The common prefix and suffix are gone, so a and b differ at both ends. For example, "timeout" and "tumeoot" have
+	// become "imeou" and "umeoo". If there are exactly two typos, one is therefore at each end. Try each kind of typo at the
+	// start, and let differAtEnd check whether the rest differs by just one typo at the end.
 	for _, first := range allSlips {
 		possible := first.fits(a, b) && (first != swap || swapped(a, b))
 		if possible && differAtEnd(a[first.a:], b[first.b:]) {
