@@ -67,12 +67,12 @@ type api struct {
 // Metadata stops at v12. Apache Kafka 4.4 has v13, but that only adds a top-level error code for REBOOTSTRAP_REQUIRED.
 // SaslHandshake stops at v1, because Kafka will never add a later version (KAFKA-9577).
 //
-// OffsetFetch starts at v2, which added an error code for the whole group. With that error code, even a request without
-// topics shows whether the broker coordinates the group. Kafka has later versions of OffsetFetch and ListTransactions, but
-// they add nothing that we need, and current brokers still accept ours.
+// This package supports OffsetFetch from v2, which added an error code for the whole group. With that error code, even a
+// request without topics shows whether the broker coordinates the group. The package omits the newest versions of
+// OffsetFetch and ListTransactions, which add nothing that we need. Current brokers still accept our versions.
 //
-// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We avoid v0, because it can make a Kafka 4.1 broker
-// log errors, up to one per partition.
+// For ReadShareGroupStateSummary, this package supports only v1, which came with Kafka 4.2. We avoid v0, because it can
+// make a Kafka 4.1 broker log errors, up to one per partition.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},
@@ -139,9 +139,9 @@ func Supported(key APIKey) VersionRange {
 	return noVersions
 }
 
-// Negotiate returns the highest version that lies in both ranges. It returns [ErrNoCommonVersion] if there is none, or
-// if a range is empty or has a negative bound. There is no fallback, because a broker closes the connection if it gets a
-// version that it doesn't support.
+// Negotiate returns the highest version that lies in both ranges. It returns [ErrNoCommonVersion] if there is none, or if
+// a range is empty or has a negative bound. It never tries a version outside the broker's range, because a broker closes
+// the connection if it gets a version that it doesn't support.
 func Negotiate(ours, theirs VersionRange) (Version, error) {
 	highest, lowest := min(ours.Max, theirs.Max), max(ours.Min, theirs.Min)
 	if highest < lowest || ours.Min < 0 || theirs.Min < 0 {

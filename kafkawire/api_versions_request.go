@@ -13,8 +13,8 @@ import "fmt"
 //	tagged fields                           v3 and later
 //
 // The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. On a new connection, coordsvc
-// sends ApiVersions v3 by default, because higher versions make some brokers reset the connection. The response shows
-// whether the broker supports ApiVersions v5. Only then may coordsvc send v5, to find out the broker's node id.
+// sends ApiVersions v3 by default, because higher versions make some brokers reset the connection. It sends v5, to find
+// out the broker's node id, only if the first response shows that the broker supports v5.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {

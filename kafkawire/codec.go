@@ -28,8 +28,8 @@ func decoder(src []byte, message string, key APIKey, v Version) codec {
 	return c
 }
 
-// encode calls visitFields twice: once to validate the message, and once to write it. visitFields must capture c in a
-// closure, because passing c to it as an argument would make c escape to the heap.
+// encode calls visitFields twice: once to validate the message, and once to write it. visitFields is a closure that
+// captures c. It doesn't take c as a parameter, because that would make c escape to the heap.
 func (c *codec) encode(visitFields func()) ([]byte, error) {
 	visitFields()
 	if c.check.err != nil {

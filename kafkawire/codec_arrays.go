@@ -6,8 +6,8 @@ import "fmt"
 // whose elements can't fit in the remaining bytes, so a hostile peer can't cause a huge allocation with a made-up
 // length.
 
-// length encodes or decodes the length of an array. An encoder writes n and returns it. A decoder returns
-// the length that it read.
+// length encodes or decodes the length of an array. An encoder writes n and returns it. A decoder returns the length that
+// it read, and uses size, the smallest wire size of an element, to check that the array fits in the input.
 func (c *codec) length(field string, size, n int) int {
 	if c.decoding {
 		return c.r.array(field, size)
@@ -49,9 +49,9 @@ func elements[T any](c *codec, field string, list []T, fields func(*T)) {
 	c.r.leave()
 }
 
-// summedStructs encodes or decodes an array of structs without storing them in a slice. It is for arrays that the Go
-// message only summarizes or discards. A decoder runs the callback once for each struct on the wire, and an encoder runs
-// it n times.
+// summedStructs encodes or decodes an array of structs without storing them in a slice. Use it if the request or response
+// type keeps only a summary of the array, such as a count, or nothing at all. When decoding, it calls fields once for each
+// struct on the wire. When encoding, it calls fields n times.
 func (c *codec) summedStructs(field string, size, n int, fields func()) {
 	for left := c.length(field, size, n); left > 0 && c.r.err == nil; left-- {
 		fields()
@@ -60,7 +60,8 @@ func (c *codec) summedStructs(field string, size, n int, fields func()) {
 }
 
 const (
-	// minTopic is the smallest size of a topic that has only a name and partitions, in bytes.
+	// minTopic is the smallest wire size, in bytes, of a topic entry that consists of a name and a list of partitions. In a
+	// flexible version, an empty name, an empty list and the empty tagged fields take one byte each.
 	minTopic = 1 + 1 + 1
 	// maxTopics limits the topics in a decoded array. It is far above the number of topics in any real cluster.
 	maxTopics = 1_000_000

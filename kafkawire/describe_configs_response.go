@@ -44,9 +44,8 @@ type DescribedConfigs struct {
 type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
-	// Inherited reports that the topic doesn't set this config itself. The value then comes from the responding broker's
-	// config, a cluster-wide default or Kafka's built-in default. In v0, Inherited can be wrongly false. It copies the wire
-	// field IsDefault, which since Kafka 1.1 covers only built-in defaults.
+	// Inherited reports that the topic doesn't set this config itself, but takes it from the broker's config or from a
+	// default. In a v0 response from Kafka 1.1 or later, it is true only for built-in defaults.
 	Inherited bool
 }
 

@@ -41,8 +41,8 @@ const (
 // StreamsGroupDescribe response. The callback handles the fields of one group. When decoding, groupArray also sets each
 // group's Assignment field to a summary of its members' subscriptions and partitions.
 func (s *assignmentCodec) groupArray(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
-	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
-	// the members' metadata and assignments, which can be large, don't stay in memory.
+	// By default, decoded strings point into one copy of the whole message, so keeping any string keeps all of it in memory.
+	// This message can be large, because it holds the members' metadata and assignments. So copy each string separately.
 	c.r.copyEachString = true
 	structs(c, "Groups", minDescribedGroup, list, func(g *DescribedGroup) {
 		if c.checking() {
@@ -56,9 +56,9 @@ func (s *assignmentCodec) groupArray(c *codec, list *[]DescribedGroup, fields fu
 	})
 }
 
-// memberArray encodes or decodes a group's list of members. It calls the given function once for each member, to encode
-// or decode that member's fields. The function reads the member's epoch and partition counts from s.member when
-// encoding, and stores them there when decoding.
+// memberArray encodes or decodes a group's list of members. It calls the callback "fields" once for each member, to encode
+// or decode that member's fields. The callback reads the member's epoch and partition counts from s.member when encoding,
+// and stores them there when decoding.
 func (s *assignmentCodec) memberArray(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {

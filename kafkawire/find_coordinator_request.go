@@ -32,9 +32,8 @@ type FindCoordinatorRequest struct {
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorRequest) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// Unlike most messages, this request doesn't use a codec and a fields method, but calls the checker, the writer and the
-// reader directly. Every lookup encodes it, and the codec would need 60% more instructions for one key and 35% more for
-// 500 keys.
+// For speed, this request is encoded and decoded by hand, and not with a [codec] like most messages. Every lookup encodes
+// it, and a codec would need 60% more CPU instructions for one key, and 35% more for 500 keys.
 
 func (m *FindCoordinatorRequest) check(v Version) error {
 	c := checker{message: "FindCoordinatorRequest", version: v}

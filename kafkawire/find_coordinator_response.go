@@ -136,9 +136,8 @@ func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) err
 	return m.decode(src, v, 2*keys+1)
 }
 
-// DecodeSharing is like DecodeFor, but takes the request's keys instead of their number. Suppose that the only key is
-// "billing". A response below v4 doesn't repeat the key, so DecodeSharing sets the coordinator's Key to "billing" itself.
-// If keys is nil, it just calls Decode.
+// DecodeSharing is like DecodeFor, but takes the request's keys instead of their number. A response below v4 doesn't
+// repeat the key, so DecodeSharing sets the coordinator's Key to keys[0]. If keys is nil, DecodeSharing just calls Decode.
 //
 // Deprecated: use DecodeFor. The last argument has no effect.
 func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []string, _ *Hosts) error {

@@ -27,10 +27,10 @@ type GroupAssignment struct {
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned says which partitions of each topic its subscribers own. For example, if two subscribers of "orders" own
-	// partitions 2 and 0, Owned["orders"] is [0, 2]. The lists are sorted, without duplicates. A topic has an entry if it is
-	// in Topics and has a subscriber. Decode fills Owned only for a classic group. Encode ignores Owned, and makes up
-	// consecutive partition numbers.
+	// Owned maps each topic to the partitions that the topic's subscribers own. For example, if two subscribers of "orders"
+	// own partitions 2 and 0, Owned["orders"] is [0, 2]. The lists are sorted, without duplicates. A topic has an entry if
+	// it is in Topics and has a subscriber. Decode fills Owned only for a classic group. Encode ignores Owned: when it
+	// writes the members' assignments, it generates consecutive partition numbers instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -64,8 +64,8 @@ const EpochLeft = -2
 // A GroupTopic is a topic of a [GroupAssignment].
 type GroupTopic struct {
 	Name string
-	// Partitions is how many partitions the topic must at least have, judging by the members' current and target
-	// assignments. For example, it is 8 if the highest assigned partition is number 7. It is 0 in a streams group.
+	// Partitions is a lower bound for the topic's partition count, judging by the members' current and target assignments.
+	// For example, it is 8 if the highest assigned partition is number 7. It is 0 in a streams group.
 	Partitions int32
 }
 
@@ -111,8 +111,8 @@ func (s *assignmentCodec) startMember(i int) {
 		return
 	}
 
-	// A test broker can encode a group whose Assignment doesn't cover this member. Clear the assignment data, so that the
-	// member is written without a subscription or partitions.
+	// The group's Assignment has no entry for this member, which can happen when a test broker encodes the group. Clear the
+	// assignment data, so that the member is written without a subscription or partitions.
 	s.GroupAssignment = GroupAssignment{}
 	s.member = MemberAssignment{}
 }
@@ -198,8 +198,8 @@ func (s *assignmentCodec) pattern(c *codec, field string) {
 }
 
 // memberAssignment encodes or decodes one member's current or target assignment, in a consumer group or a share group. A
-// decoder adds the number of assigned partitions to *count. An encoder makes up *count partitions of the group's first
-// topic.
+// decoder adds the number of assigned partitions to *count. An encoder has only that count, so it writes *count
+// placeholder partitions of the group's first topic.
 func (s *assignmentCodec) memberAssignment(c *codec, count *int32) {
 	c.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
 		c.unusedUUID("TopicId")

@@ -65,8 +65,8 @@ func (c *codec) embedded(field string) codec {
 }
 
 // consumerMessage encodes or decodes a consumer's subscription or assignment, which Kafka nests in a bytes field of the
-// outer message. The codec c handles the outer message, and the codec "inner" handles the nested one (see
-// [codec.embedded]). The callback handles the nested fields that follow the version number.
+// DescribeGroups response. c is the codec for the response, and inner is the codec for the nested message (see
+// [codec.embedded]). The fields callback handles what follows the nested message's version number.
 func (s *assignmentCodec) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	// Decode only the first fields of the nested message, because the rest differs between versions.

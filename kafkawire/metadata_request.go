@@ -23,8 +23,8 @@ type MetadataRequest struct {
 	Topics []string
 	// AllTopics asks for every topic. If it is set, Topics must be empty.
 	AllTopics bool
-	// AllowAutoTopicCreation lets the broker create any missing topic in Topics. Below v4, the protocol always allows this.
-	// So in those versions, a request that names topics must set this field, or Encode fails.
+	// AllowAutoTopicCreation lets the broker create any missing topic in Topics. Below v4, a request can't forbid that. To
+	// avoid creating topics by accident, Encode then fails if the request names topics without setting this field.
 	AllowAutoTopicCreation bool
 	// ClusterOperations asks for the caller's permissions on the cluster. Only v8 to v10 can return them, so Encode
 	// omits the field in other versions.

@@ -161,8 +161,8 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 	return n, true
 }
 
-// checkLength validates the length n, which was read at the offset "start". It returns n if n is null (-1), or if n is
-// within the limit and n bytes are left. Otherwise it records an error and returns 0.
+// checkLength returns the length n if it is valid. A valid n is at least -1 (null), and exceeds neither limit nor the
+// number of bytes left. Otherwise checkLength returns 0, and records an error at the offset "start", where n was read.
 func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
@@ -243,8 +243,8 @@ func (r *reader) string(field string) string {
 	return r.substring(r.notNull(field, r.stringLength(field)))
 }
 
-// bytesLength reads the length of a byte array. It returns null (-1) for a null array. Any other result fits in the
-// remaining bytes.
+// bytesLength reads the length of a byte array. For a null array, it returns the constant null (-1). It never returns a
+// length greater than the number of bytes left to read.
 func (r *reader) bytesLength(field string) int {
 	start := r.off
 	if !r.flexible {
@@ -260,9 +260,9 @@ func (r *reader) copied(n int) []byte {
 	return append([]byte(nil), r.next(n)...)
 }
 
-// nullableArray reads the number of elements in an array, and returns null (-1) for a null array. The last argument is
-// the smallest wire size of an element. nullableArray fails if the elements can't fit in the remaining bytes, so callers
-// can safely allocate a slice of the returned length.
+// nullableArray reads the number of elements in an array, and returns -1 for a null array. size is the smallest wire size
+// of an element, in bytes. nullableArray fails if the elements can't fit in the remaining bytes, so callers can safely
+// allocate a slice of the returned length.
 func (r *reader) nullableArray(field string, size int) int {
 	if n, ok := r.shortLength(size); ok {
 		return n

@@ -28,8 +28,8 @@ func (m *SaslHandshakeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode implements [Response]. It fills m from src, a body in version v. It accepts null for Mechanisms, so that the
-// caller still gets the error code.
+// Decode implements [Response]. It fills m from src, a body in version v. It accepts null for Mechanisms, because
+// rejecting the response would hide its error code from the caller.
 func (m *SaslHandshakeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslHandshakeResponse", m.APIKey(), v)
 	var d SaslHandshakeResponse
