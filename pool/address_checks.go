@@ -13,11 +13,11 @@ import (
 )
 
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
-// reports what is wrong in their results, as [AddressProblem] values.
+// reports the problems that these checks reveal, as [AddressProblem] values.
 
-// checkTimeout limits how long callers wait for one round of requests that checks the brokers' addresses.
-// [Cluster.checkEachBroker] allows more time if the network is slow, or if an ACL forces the pool to use a slower way of
-// finding the brokers' node ids. [Cluster.CheckBrokerLists] has its own limit, compareTimeout.
+// checkTimeout limits how long callers wait for a check of the brokers' addresses. [Cluster.checkEachBroker] extends it if
+// the network is slow, or if an ACL forces the pool to find the brokers' node ids in a slower way.
+// [Cluster.CheckBrokerLists] has its own limit, compareTimeout.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -76,8 +76,8 @@ func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	// Later calls reuse this check, until the pool has a reason to ask again.
 	k := c.checkBootstrap()
 	c.mu.Unlock()
-	// With discovery on, the half second starts only after a first broker has responded. The wait is longer on a slow link,
-	// or if [Cluster.IDsDenied] is true.
+	// Wait for the cluster ids, for up to about checkTimeout. With discovery on, the wait can be longer, because that time
+	// only starts when the first broker responds.
 	k.wait(ctx)
 	c.CheckBrokerLists(ctx)
 }
@@ -91,8 +91,8 @@ func (c *Cluster) checkBootstrap() *check {
 	return c.bootstrapCheck
 }
 
-// compareBootstrap finds out which cluster each bootstrap address leads to. If discovery is on, it first learns the id of
-// the cluster that the pool will use, so that the pool can reject connections to any other cluster.
+// compareBootstrap finds out which cluster each bootstrap address leads to. If discovery is on and the pool has no cluster
+// id yet, compareBootstrap first fetches one. The pool then rejects connections to any cluster with a different id.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
 		if _, err := c.learnBrokers(c.base); err != nil {
@@ -141,9 +141,9 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
 
-	// Suppose that a bootstrap address leads to another cluster by mistake. Its first response gets past this check, so that
-	// the pool can report the mistake. Any other foreign response stops here. In both cases, [identity.verify] then rejects
-	// the connection. If all bootstrap addresses later move to another cluster, the regular checks in visits.go report it.
+	// Don't record a response from another cluster, because [identity.verify] is about to reject the connection. The
+	// exception is a bootstrap address's first response, which the pool needs in order to report that address as wrong. If
+	// all bootstrap addresses move to another cluster later, the checks in visits.go report that.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
@@ -180,8 +180,8 @@ func (c *Cluster) recheckBootstrap() {
 		b.visits = visits{}
 
 		// Each bootstrap address remembers the cluster id that it last reported. Clear that id, because the cluster may have a
-		// new one now. The exception is when the addresses lead to different clusters. The warning about that problem is built
-		// from these ids, so they must stay.
+		// new one now. But keep it if the addresses lead to different clusters, because the warning about that problem is
+		// built from these ids.
 		if !mixed {
 			b.clusterID = ""
 		}

@@ -15,12 +15,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file detects that bootstrap addresses lead to different clusters, even if the cluster ids are equal or missing. The
-// first hint is that two bootstrap addresses return broker lists with no address in common. But two listeners of one
-// cluster also return such lists, so the pool then compares broker configs and topics.
+// This file checks whether the bootstrap addresses lead to different clusters, even if the cluster ids are
+// equal or missing. The first hint is that two bootstrap addresses return broker lists with no address in
+// common. That is no proof, because each listener of a single cluster also advertises its own addresses. So
+// the pool then compares broker configs and topics.
 //
-// The pool can still mistake two clusters for one, for example if their broker lists have an address in common. It can
-// also happen if one cluster is a clone of the other, with the same topics, and an ACL hides the broker configs.
+// The pool can still mistake two clusters for one, for example in these cases:
+//   - Their broker lists have an address in common.
+//   - One cluster is a clone of the other, with the same topics, and an ACL hides the broker configs.
 
 const (
 	// compareAgainAfter is how long the pool waits to repeat a [comparison] that failed, or that found several clusters. If
@@ -50,10 +52,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists detects bootstrap addresses of different clusters, even if their cluster ids are equal or missing. The
-// hint is that two addresses return broker lists that don't overlap. The pool then compares broker configs and topics, and
-// [Cluster.AddressProblems] shows the result. Without that hint, the call returns immediately. [Cluster.CheckBootstrap]
-// calls this method as its last step.
+// CheckBrokerLists detects bootstrap addresses that lead to different clusters, even if their cluster ids are equal or
+// missing. Two addresses are suspect if they have returned broker lists that don't overlap. The pool then compares the
+// broker configs and topics at both, and [Cluster.AddressProblems] shows the result. If no address is suspect, the call
+// returns immediately. [Cluster.CheckBootstrap] calls this method as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -132,8 +134,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The addresses seem to lead to one cluster. But telling two clusters apart can require their broker configs, and the
-		// pool has paused its DescribeConfigs requests after a failure. Compare again when the pause ends.
+		// The addresses seem to lead to one cluster. But two clusters may differ only in their broker configs, which the pool
+		// can't read now, because it has paused DescribeConfigs after a failure. Compare again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -278,9 +280,9 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// hasListenerIn reports whether listedBrokers gives broker p.node an address from p.listeners. Suppose that broker 1 has
-// an INTERNAL listener at a:9092 and an EXTERNAL one at b:9094. Its cluster returns a different broker list on each
-// listener, so comparing lists is not enough. A list with broker 1 at either address probably comes from that cluster.
+// hasListenerIn reports whether the address of broker p.node in listedBrokers is one of that broker's own listeners
+// (p.listeners). If so, listedBrokers probably comes from the same cluster, even if it differs from p.brokers. A cluster
+// returns a different broker list on each listener.
 func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 	return slices.Contains(p.listeners, listedBrokers.addrOf(p.node))
 }
@@ -288,8 +290,8 @@ func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 // contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
 // example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// A proxy that rewrites the addresses in Metadata makes one cluster look like two. Such a proxy would also make p's
-	// broker list disagree with p's own listener config. So p.hasListenerIn(p.brokers) first rules out a proxy.
+	// The first condition avoids a false alarm behind a proxy that rewrites the addresses in Metadata. There, no broker list
+	// matches the broker's listeners, not even its own (p.brokers).
 	return p.hasListenerIn(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.hasListenerIn(other.brokers)
 }
 
@@ -309,9 +311,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Broker lists with no address in common suggest two clusters, but could also come from two listeners of one cluster.
-	// Two listeners are ruled out if the lists share no node id. They are also ruled out if a cluster id is missing, because
-	// a Kafka version that old allows only one listener per security protocol.
+	// The two broker lists have no address in common. That suggests two clusters, unless they come from two listeners of one
+	// cluster. In that case, the lists would share a node id, and both responses would have a cluster id. A Kafka version
+	// too old to report a cluster id can't have two listeners with the same security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -54,9 +54,9 @@ func (p *AddressProblem) asError() error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: kafkaconn.Advise(p, "")}
 }
 
-// AddressProblems returns the problems that the pool has seen and that still exist. It takes no lock and sends no
-// request. [Cluster.CheckBootstrap] and [Cluster.CheckAddresses] look for problems. The caller must not change the
-// result.
+// AddressProblems returns the problems that the pool has already seen and that still exist. It takes no lock and sends no
+// request. To search for new problems, call [Cluster.CheckBootstrap] or [Cluster.CheckAddresses]. The caller must not
+// change the result.
 func (c *Cluster) AddressProblems() []AddressProblem {
 	if list := c.problems.Load(); list != nil {
 		return *list
@@ -112,8 +112,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
 }
 
-// movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
-// none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
+// movedToOtherCluster checks whether at least one bootstrap address now leads to another cluster, and none leads to ours.
+// If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
 // The pool keeps using the old cluster on purpose. Suppose that a script is restarting the old cluster's brokers, and asks
 // coordsvc before each stop. If the pool switched, the script would get answers about the wrong cluster.
@@ -166,9 +166,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// Group the bootstrap addresses by cluster id. With discovery off, an address keeps its recorded id until the pool
-		// reconnects to it. Suppose that the cluster is recreated with a new id during an outage. The old and new ids would
-		// then look like two clusters. So with discovery off, include only addresses with an open connection.
+		// Group the bootstrap addresses by cluster id. With discovery off, skip addresses that have no open connection. If the
+		// cluster was recreated with a new id, they may still have the old id, and one cluster would look like two.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -225,14 +224,14 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 	return p
 }
 
-// listedWhileDown tells a bad address from a crashed broker. By default, Metadata drops a crashed broker
-// after 9 seconds with KRaft, or 18 with ZooKeeper. So an unreachable broker that stays listed for longer
-// than listedWhileDown is probably running.
+// listedWhileDown is the longest that we expect Metadata to keep listing a crashed broker. By default, Kafka drops such a
+// broker after 9 seconds with KRaft, or 18 with ZooKeeper. If an unreachable broker stays listed for longer than
+// listedWhileDown, it is probably running, and its advertised address is the problem.
 const listedWhileDown = time.Minute
 
 // advertisedUnreachable looks for brokers whose advertised address coordsvc has never reached. It skips those that may
-// simply be down, or that fail for another known reason, such as a DNS error. It returns one problem for all the others,
-// or nil if there are none. The caller holds c.mu.
+// simply be down, or that fail for another known reason, such as a DNS error. It returns a single problem that covers the
+// remaining brokers, or nil if none remain. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // at least one broker is reachable through the address map
@@ -252,10 +251,10 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	// A crashed broker is unreachable too, but nothing is wrong with its address. So drop the brokers that may
 	// simply be down.
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
-		// The broker seems to be running if it responds at a bootstrap address, or if Metadata has listed it for longer than
-		// it would list a crashed broker.
+		// The broker seems to be running if it responds at a bootstrap address. It also seems to be running if it has stayed
+		// in Metadata for longer than listedWhileDown, because Kafka would have removed a crashed broker by then.
 		seemsRunning := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
-		// Keep the broker in the list if any of these points to a bad address rather than a crash:
+		// Don't drop the broker in these cases, which suggest a bad address rather than a crash:
 		//   - Every advertised address fails, although a bootstrap address works.
 		//   - The broker seems to be running.
 		//   - Other brokers are reached through the address map, but this broker has no entry there.
@@ -290,8 +289,8 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	return []AddressProblem{p}
 }
 
-// mayBeHung reports whether the broker's last error is a timeout. That can mean that the broker is hung, because a hung
-// broker stops accepting connections once its queues are full.
+// mayBeHung reports whether the broker's last error is a timeout, which can mean that the broker is hung. Even a dial can
+// time out for that reason, because a hung broker stops accepting connections once its queues are full.
 func (b *broker) mayBeHung() bool {
 	timeout, ok := errors.AsType[net.Error](b.lastError.err)
 	return b.lastError.Kind == Timeout || ok && timeout.Timeout()

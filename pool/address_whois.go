@@ -22,9 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool trusts a result that is unlikely to change soon. One such result is a lasting failure
-// to get a broker's id, such as an ACL denial. Kafka logs each denial, so frequent retries would fill its log. The other
-// is a [comparison] that found a single cluster behind all bootstrap addresses.
+// askAgainAfter is how long the pool waits before it repeats a check whose outcome is unlikely to change soon. It applies
+// after a [comparison] has found a single cluster behind all bootstrap addresses. It also applies after a lasting failure
+// to get a broker's id, such as an ACL denial. Kafka logs each denial, so frequent retries would fill its log.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
@@ -75,7 +75,7 @@ func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
 	// The pool uses one connection, b.identifiedConn, to tell which broker is behind this address. While that connection is
-	// open and leads to the wrong broker, don't replace it, or the problem would no longer be reported.
+	// open and leads to the wrong broker, don't store another one in the field, or the problem would no longer be reported.
 	if changed && (b.identifiedConn == cn || !c.leadsToWrongBroker(b)) {
 		b.identifiedConn = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
@@ -208,9 +208,10 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers close the connection when asked for their node id. So acquireIdentified tries the question on at most two
-// connections. If both fail, the whole pool stops asking brokers for node ids for a while (see [Cluster.IDsPaused]).
-// acquireIdentified then acquires a third connection, and skips the question.
+// Some servers close the connection when asked for their node id, and the caller should still get a
+// connection to them. So acquireIdentified asks on at most two connections. If both attempts fail, the whole
+// pool stops asking brokers for node ids for a while (see [Cluster.IDsPaused]). acquireIdentified then
+// acquires a third connection, without asking for the id.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

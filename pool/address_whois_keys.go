@@ -8,15 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file identifies a broker by the groups or transactional ids (keys) that it coordinates. The pool first probes a
-// key, that is, sends a request that only the key's coordinator answers without an error. If that succeeds, the broker
-// serves the key. If the same broker then says that broker 2 coordinates the key, it must be broker 2. Both responses
-// come from one connection, so this works even if the broker's metadata is stale.
+// This file identifies the broker on a connection by the groups or transactional ids (keys) that it coordinates. The pool
+// first probes a key with a request that succeeds only at the key's coordinator. If the probe succeeds, and the broker
+// then says that broker 2 coordinates the key, it must be broker 2. Both responses come from the same broker, over one
+// connection, so this works even if that broker's metadata is stale.
 
 const (
 	// settlePause is how long identifyByKeys waits before it double-checks an unexpected broker id, so that a leader change
-	// can finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as
-	// the coordinator. Broker 1 then looks like broker 2.
+	// can finish. identifyByKeys assumes that a broker that serves a group is the group's coordinator. But while a group
+	// moves from broker 1 to broker 2, broker 1 may still serve it, yet name broker 2 as the coordinator.
 	settlePause = 500 * time.Millisecond
 	// suspectConnLifetime is how much longer a connection may live after identifyByKeys finds that it leads to the wrong
 	// broker. That finding may be a mistake, and the pool checks each connection only once. So the connection must expire
@@ -39,9 +39,9 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node]. The keys must be a few groups or
-// transactional ids from a ListGroups or ListTransactions request to that broker's address. A broker lists only the keys
-// that it coordinates. So looking up their coordinator reveals which broker sent the list. For a wrong broker, the error
+// Identify checks that the connection really leads to the broker [Lease.Node]. Pass a few group ids or transactional ids
+// that ListGroups or ListTransactions has returned from that broker's address. A broker lists only the keys that it
+// coordinates, so looking up their coordinator reveals which broker sent the list. If that is another broker, the error
 // wraps a *[AddressProblem]. If the check is inconclusive, Identify returns nil. The call is unnecessary if
 // [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
@@ -52,9 +52,9 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 	return l.cluster.requireNode(l, l.node, l.cluster.reconcileNodeID(l, seen.node))
 }
 
-// askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about made-up group names (see
-// madeUpGroups), and returns NoNode if the result is inconclusive. It needs the DESCRIBE permission on those groups, and
-// works only if the broker leads a partition of __consumer_offsets.
+// askByGroups finds out a broker's id by checking which made-up groups (see madeUpGroups) the broker serves, and which id
+// Kafka names as their coordinator. It returns NoNode if the result is inconclusive. It needs the DESCRIBE permission on
+// those groups, and works only if the broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
@@ -63,9 +63,9 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// This method assumes that a broker accepts requests only for its own groups. Some Kafka-compatible servers accept every
-	// group on every node, so the id that we found could be any node's. Such servers never return NOT_COORDINATOR. So report
-	// an unexpected id only if this broker has returned that error.
+	// This method works only if a broker rejects the groups that it doesn't coordinate. Some Kafka-compatible servers accept
+	// every group on every node, so seen.node could be any node. Such servers never return NOT_COORDINATOR. So if seen.node
+	// is not the expected node, believe it only if this broker has returned that error.
 	if seen.node != expected && !seen.sawNotCoordinator {
 		return kafkawire.NoNode, err
 	}
@@ -129,9 +129,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.sawNotCoordinator = true
 			default:
-				// Any other error code ends the attempt, because the broker's answers may be unreliable. A broker that is loading
-				// a partition can be minutes out of date. It may still serve keys that have moved, and so be mistaken for their
-				// new coordinator. An ACL denial also ends up here, and the caller needs to know about it.
+				// Stop probing on any other error code, because the broker's answers may be unreliable. For example, a broker that
+				// is still loading may claim keys that have since moved to another coordinator. If the error is an ACL denial,
+				// tell the caller.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

@@ -52,11 +52,11 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally sends Metadata, because comparing those responses
-// reveals a broker that has lost contact with the controllers (see cutoff.go).
+// ping checks that the broker responds on the connection. It normally sends Metadata, so that the pool can compare which
+// brokers each broker lists. That reveals a broker that has lost contact with the controllers (see cutoff.go).
 func (l *Lease) ping(ctx context.Context) error {
-	// In a large cluster, prefer ApiVersions to save traffic. With 100 brokers, one round of Metadata pings would fetch 100
-	// lists of 100 brokers each.
+	// Send Metadata, except in a large cluster, where ApiVersions saves traffic. With 100 brokers, one round of Metadata
+	// pings would fetch 100 lists of 100 brokers each.
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
 		return err
@@ -65,13 +65,13 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, and so go without the list of
-// brokers. All of these must be true:
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, which means that it doesn't fetch
+// the broker list. All of these must be true:
 //   - The cluster is large (see manyBrokers).
 //   - The pool discovered the broker through Metadata, and the broker supports ApiVersions.
 //   - The other brokers still list the broker (see [Cluster.CutOff]).
-//   - The broker has accepted the connection, for example with a successful login (see [kafkaconn.Conn.Accepted]).
-//     An ApiVersions ping would not reveal a missing login, because a SASL listener answers ApiVersions without one.
+//   - The connection is known to be logged in, or to need no login (see [kafkaconn.Conn.Accepted]). An ApiVersions
+//     ping would not reveal a missing login, because a SASL listener answers ApiVersions without one.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -144,8 +144,8 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 		return nil
 	}
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
-		// The new connection works, but the old one may be about to deliver its response too. Wait briefly for that response,
-		// which the caller signals by canceling ctx.
+		// The new connection works, but the old one may be about to deliver its response too. So wait briefly. If that
+		// response arrives, the caller cancels ctx.
 		select {
 		case <-time.After(oldConnGrace):
 			return cn

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// pingInterval is how often the pool pings a broker without traffic. A short MaxIdleTime shortens the interval (see
+	// pingInterval is how often the pool pings an idle broker. A short MaxIdleTime shortens the interval (see
 	// [Cluster.pingEvery]).
 	pingInterval = 5 * time.Second
 	// unhealthyPingInterval is how often the pool pings an unhealthy broker.
@@ -16,10 +16,11 @@ const (
 	// readyFor is how long [Cluster.Ready] stays true after a response. It spans three ping intervals.
 	readyFor = 15 * time.Second
 	// maxBackgroundDials limits the dials that the pool starts just to keep brokers connected. No such dial starts while
-	// this many dials are in progress.
+	// this many dials are in progress, including those for waiting callers.
 	maxBackgroundDials = 16
-	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
-	// paced because Metadata may list thousands of brokers that refuse connections.
+	// backgroundDialEvery is the interval between background dials, after a first burst of maxBackgroundDials dials.
+	// Metadata may list thousands of brokers that refuse connections. Such dials fail quickly, so the limit on concurrent
+	// dials alone wouldn't slow the pool down.
 	backgroundDialEvery = 5 * time.Millisecond
 	// minMaintainPause is the minimum time that [Cluster.maintain] sleeps, unless it is woken.
 	minMaintainPause = 20 * time.Millisecond
@@ -44,8 +45,8 @@ func (c *Cluster) Start() {
 	})
 }
 
-// Ready reports whether a broker has responded on a ready connection in the last 15 seconds. Without traffic, the pool
-// pings at least every 5 seconds, so one lost ping does not matter.
+// Ready reports whether any broker has responded in the last 15 seconds. Responses during the setup of a connection don't
+// count. Without traffic, the pool pings at least every 5 seconds, so one lost ping does not matter.
 func (c *Cluster) Ready() bool {
 	at := c.respondedAt.Load()
 	return at != 0 && time.Duration(c.clock.now()-at) <= readyFor

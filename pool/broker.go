@@ -196,13 +196,13 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The last error is a specific one, such as a TLS or SASL failure. The dial in progress may still succeed, so make
-		// clear that the error is from the previous attempt.
+		// The last error says more than that the broker wasn't reached; it may be a TLS or SASL failure. The dial in progress
+		// may still succeed, so make clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
-		// There are two ways to get here. If no dial is in progress, the last error is the latest news. If a dial is in
-		// progress, the last error is Unreachable or Timeout. Such an error only says that the pool hasn't reached the broker,
-		// which is still true.
+		// Return the last error unchanged, because it still applies. If no dial is in progress, nothing newer is known. If one
+		// is, the error's kind is Unreachable or Timeout. Such an error says only that the pool hasn't reached the broker,
+		// which is still true during the dial.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

@@ -7,8 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// An open connection keeps working after the broker's certificate has expired, although new clients and restarted brokers
-// can no longer connect. So the code in this file opens a new connection to check a broker's certificate.
+// When a broker's certificate expires, new connections to that broker fail verification, but existing connections keep
+// working. The pool's open connections therefore don't reveal the problem. So the code in this file opens a new connection
+// to check a broker's certificate.
 
 // warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
 const warnOfCertificateEvery = 10 * time.Minute
@@ -21,8 +22,8 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates finds connected brokers whose certificates would make a new connection fail. If a broker's last known
-// certificate has expired or was rejected, CheckCertificates dials that broker once to verify its current certificate. The
+// CheckCertificates finds brokers whose open connections still work, but whose certificate would make a new one fail. It
+// dials a broker once if its last known certificate has expired or was rejected, since that may have been replaced. The
 // result maps node ids to verification errors, and leaves out timeouts and other dial errors.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()

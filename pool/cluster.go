@@ -38,8 +38,8 @@ func NewCluster(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// Acquire returns a ready connection, to a healthy broker if possible. The second argument is the lowest FindCoordinator
-// version that the broker must support. The caller must Release the lease.
+// Acquire returns a ready connection, to a healthy broker if possible. The broker must support FindCoordinator in the
+// given version or a later one. The caller must Release the lease.
 //
 //   - Acquire prefers fast brokers with few connections in use. Latencies below a millisecond count as equal, and equally
 //     good brokers take turns. The table in health.go says when the pool avoids a broker.
@@ -74,9 +74,10 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //     broker, but has no connection to it. The broker may be down, or Metadata may no longer list its node id. The
 //     cause may also be on our side, such as a DNS failure.
 //
-// Suppose that the [Want] asks for node 1, but that broker's address leads to broker 2. AcquireFor checks the node id once
-// per connection, so it notices this and fails. It also fails if both brokers advertise the same address, since a dial
-// could reach either one. If the id can't be determined (see [Cluster.Identified]), AcquireFor assumes that it matches.
+// If the [Want] names a node, AcquireFor checks once per connection that the address leads to that node. For
+// example, it fails if the address of broker 1 leads to broker 2. It also fails if another broker advertises
+// the same address, since a dial could reach either one. If the id can't be determined (see
+// [Cluster.Identified]), AcquireFor assumes that it matches.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil && isYielding(ctx) {
 		c.giveWay(ctx)

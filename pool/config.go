@@ -28,8 +28,8 @@ type Config struct {
 	// ClientID appears in the broker's logs and quotas. Default "coordsvc"; at most 32,767 bytes.
 	ClientID string
 
-	// SoftwareName and SoftwareVersion are sent with ApiVersions v3 and later (KIP-511). Brokers reject characters
-	// other than letters, digits, '-' and '.', so the pool replaces them. Defaults "coordsvc" and "unknown".
+	// SoftwareName and SoftwareVersion are sent with ApiVersions v3 and later (KIP-511). Brokers accept only letters,
+	// digits, '-' and '.', so the pool replaces any other character. The defaults are "coordsvc" and "unknown".
 	SoftwareName    string
 	SoftwareVersion string
 
@@ -50,7 +50,7 @@ type Config struct {
 
 	// MaxAPIVersions is the highest version of the ApiVersions request to send when opening a connection. Zero means version
 	// 0, and is not replaced by a default. [DefaultConfig] sets 3, because Azure Event Hubs resets the connection if it gets
-	// version 4 or later. Brokers either answer version 3 or reject it in a known way.
+	// version 4 or later. If a broker is too old for version 3, the pool recognizes that and falls back.
 	MaxAPIVersions kafkawire.Version
 
 	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default 4.
@@ -95,7 +95,7 @@ type Config struct {
 	// LookupHost resolves a host name to the IP addresses that the pool passes to Dial. Nil means that Dial gets the name,
 	// and must resolve it within DialTimeout.
 	//   - For a name that doesn't exist, LookupHost should return a [net.DNSError] with IsNotFound.
-	//   - The pool waits up to a minute for LookupHost. The wait counts neither toward DialTimeout nor against the broker.
+	//   - The pool waits up to a minute for LookupHost. The wait isn't part of DialTimeout, and doesn't make the broker unhealthy.
 	//   - If an IP address stays silent for 250 ms, the pool dials the next one in parallel. A slow link gets more time.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
@@ -110,11 +110,11 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler protects the brokers' request handler threads while ZooKeeper is down. Suppose that a request is waiting
-	// for ZooKeeper, and its connection breaks. The broker's thread stays blocked, so a retry would block a second one. By
-	// default, the pool allows the retry, possibly after a pause. If this field is true, the pool tries to block at most one
-	// thread. So after such a break, it refuses requests that need ZooKeeper. The function [OneHandler] documents when it
-	// accepts them again.
+	// OneHandler makes the pool block at most one of the brokers' request handler threads while ZooKeeper is down, as far as
+	// that is possible. A request that waits for ZooKeeper keeps its thread blocked even if its connection breaks, so a
+	// retry would block a second thread. After such a break, the pool therefore refuses requests that need ZooKeeper. The
+	// function [OneHandler] documents when it accepts them again. If this field is false (the default), the pool allows the
+	// retry, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.

@@ -13,8 +13,8 @@ import (
 // A Contact holds what the pool knows about whether a broker is alive. It is better evidence than one failed request,
 // which may only have timed out in our own queue, or lost its connection at a proxy.
 type Contact struct {
-	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions. A
-	// server without the Metadata API can't be tested, so any successful dial sets Worked.
+	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions. If
+	// the server doesn't offer the Metadata API, a successful dial also sets Worked.
 	Worked bool
 	// Silence is how long the broker has kept dials or requests waiting without any response. Requests that may be slow
 	// even on a healthy broker don't count. Any response resets Silence to 0.
@@ -27,12 +27,12 @@ type Contact struct {
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request on a ready connection. It is zero if it never has.
 	LastServed time.Time
-	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
-	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
+	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. It need not be the
+	// broker that refused: it may be a SOCKS5 proxy that is down, or the address that [Config.AddressMap] substitutes.
 	LastRefused time.Time
-	// DialError is set if the last attempt to connect failed. It holds the broker's most recent error, whether from that
-	// dial or from a later request. If the broker has never worked (see Worked), hanging up without a response also counts
-	// as a failure to connect.
+	// DialError is nil unless the last attempt to connect failed. It then holds the broker's most recent error: usually that
+	// of the dial, but possibly that of a later request. For a broker that has never worked (see Worked), an attempt also
+	// counts as failed if the broker accepts the connection and then hangs up without a response.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -126,8 +126,8 @@ func (c *Cluster) whyLost(b *broker, now int64) string {
 	}
 }
 
-// LastAddr returns the last known address of a broker that Metadata no longer lists, or "" if the pool knows none. It
-// works even if the pool has not yet noticed that the broker has left.
+// LastAddr returns the last known address of a broker that has left the cluster, or "" if the pool knows none. It also
+// works if the caller has seen the broker vanish from Metadata before the pool has.
 func (c *Cluster) LastAddr(node int32) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

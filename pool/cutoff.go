@@ -11,10 +11,10 @@ import (
 // refreshes already give the pool each broker's list of brokers. The pool compares those lists, and prefers brokers that
 // are not cut off (see [Cluster.rank]).
 //
-// A bootstrap address may be a load balancer, with any broker behind it. Suppose that the address last listed brokers 1, 2
-// and 3, and then broker 2 stops listing broker 3. The address might lead to broker 3, so the pool marks it as cut off.
-// That is a false alarm if broker 3 has simply stopped. So the pool keeps pinging the address for a newer list, until the
-// mark is cleared or a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address may be a load balancer, which could lead to any broker in the list that it last returned. If the
+// other brokers stop listing even one of those brokers, the pool marks the address as cut off. The missing broker may
+// simply have stopped, so the pool keeps pinging the address for a newer list, until the mark is cleared or a dial fails
+// (see [Cluster.keepsWarm]).
 
 // A peerList is a second opinion on whether a broker is still in the cluster. For example, the peerList for broker 1 may
 // hold the broker list that broker 2 returned. If that list omits broker 1, then broker 1 may be cut off.
@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
 //
-// Suppose that b is a load balancer, and Metadata from there showed brokers 1, 2 and 3. If otherList lacks broker 3, b
-// counts as missing too, because b may lead to that broker.
+// Suppose that b is a load balancer's address, and its own Metadata response listed brokers 1, 2 and 3. b may lead to any
+// of them. So b counts as missing if otherList lacks even one of the three.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.
@@ -88,7 +88,7 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 		return !otherList.has(own)
 	}
 
-	// No broker advertises this bootstrap address, so any broker in its own list could be behind it.
+	// No broker advertises this bootstrap address, so it could lead to any broker in its own last broker list.
 	for addr := range b.lastBrokerList {
 		if !otherList.has(addr) {
 			return true

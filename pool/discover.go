@@ -17,9 +17,9 @@ import (
 
 const (
 	// refreshInterval is the usual interval between Metadata refreshes, before jitter. Some events, such as a failed dial,
-	// can cause an earlier refresh. The interval is short for two reasons. The pool uses a restarted broker only after
-	// Metadata lists it again. And a broker that has lost contact with the controllers returns stale coordinators until the
-	// pool drops it.
+	// can cause an earlier refresh. The interval is short for two reasons. First, the pool uses a restarted broker only
+	// after a refresh lists it again. Second, a broker that has lost contact with the controllers returns stale
+	// coordinators, and the pool needs fresh Metadata to notice this and drop the broker.
 	refreshInterval = 3 * time.Second
 	// rebootstrapAfter is how long the pool goes without a response from any broker before it forgets the discovered
 	// brokers. It then starts over from the bootstrap addresses, in case the cluster has moved.
@@ -28,8 +28,8 @@ const (
 	maxBrokers = 2000
 )
 
-// discover starts a Metadata refresh if one is due. It returns whether it started one, and when it should be called again.
-// The caller holds c.mu.
+// discover starts a Metadata refresh if one is due. It returns whether a refresh was started, and the time for the next
+// call of discover. The caller holds c.mu.
 func (c *Cluster) discover(now int64) (bool, int64) {
 	d := &c.discovery
 	switch {
@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted guards against a stale Metadata response that omits a working broker. It adds healthy, connected brokers
-// to keptBrokers, even though the response omits them. A broker loses this protection when two responses in a row, from
-// different addresses, both omit it.
+// keepOmitted guards against a stale Metadata response that omits a working broker. It adds such brokers to keptBrokers if
+// they are healthy and connected. sender is the address that the response came from. A broker is no longer kept once two
+// responses in a row, from different senders, both omit it.
 func (c *Cluster) keepOmitted(keptBrokers map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittingSender, d.omittedAddrs

@@ -59,8 +59,8 @@ var ErrListTooLarge = kafkaconn.ErrListTooLarge
 // kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
-// ErrNotListening means that a broker's own address refused the connection. A refusal by a SOCKS5 proxy, or by a target
-// in [Config.AddressMap], gives a different error.
+// ErrNotListening means that the pool dialed a broker's address directly, and the connection was refused. A refusal by a
+// SOCKS5 proxy, or at a replacement address from [Config.AddressMap], gives a different error.
 var ErrNotListening = kafkaconn.ErrNotListening
 
 // ErrDropped means that the pool did not try to reach a broker, because it had stopped using that broker (see

@@ -36,9 +36,9 @@ import (
 //
 // The table's row about failed lookups covers all requests from the pool's callers, not only FindCoordinator. But three
 // kinds of failure don't count as failed lookups, because they say little about the broker's health:
-//   - The cause is on our side, such as a caller that gives up early (see [Cluster.exchangeFailed]).
-//   - The connection closes, but a proxy that forbids the API may have closed it (see mayBeBlocked).
-//   - A request that can be slow on healthy brokers times out or gets an invalid response (see kinds.go).
+//   - A failure that we caused, for example because a caller gave up early (see [Cluster.exchangeFailed]).
+//   - A closed connection, if the cause may be a proxy that forbids the API (see mayBeBlocked).
+//   - A timeout or an invalid response, if the request can be slow even on healthy brokers (see kinds.go).
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
 // up to the last value, and has up to 20% jitter.
@@ -52,13 +52,13 @@ var (
 )
 
 const (
-	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it. If half of
-	// the request timeout is shorter, the pool avoids the broker after that time instead.
+	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it. The pool
+	// uses lateAfter or half of the request timeout, whichever is shorter.
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunExemptionPeriod protects a working broker from [Cluster.Shun]. A broker that has returned a coordinator within
-	// this time is not shunned. If its other lookups failed, the likely cause is that those keys had no coordinator yet.
+	// shunExemptionPeriod is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
+	// broker evidently works. If other lookups fail there, their keys probably have no coordinator yet.
 	shunExemptionPeriod = time.Second
 )
 
@@ -143,8 +143,9 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never worked
-// for us (see [health.accept]), this counts as a failed dial. The result is true in that case.
+// closedWithoutResponse records that the broker closed a connection instead of responding. It counts this as
+// a failed dial if the broker has not yet shown that it will serve us (see [health.accept]). It reports
+// whether it counted a failed dial.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++

@@ -31,15 +31,15 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those
-// addresses may lead to another cluster by now. So MaySwitch is true in two cases:
-//   - The pool has started over, and has not yet found a cluster.
-//   - The pool may start over soon: it knows its cluster's id, but has had no response for 7.5 seconds.
+// The pool starts over from the bootstrap addresses after 15 seconds without a response, or when a broker tells it to.
+// Those addresses may lead to another cluster by now. So MaySwitch is true in two cases:
+//   - The pool has started over, and doesn't know yet which cluster the addresses lead to.
+//   - The pool may start over soon: it knows its cluster's id, but half of the 15 seconds have passed without a response.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
-	// After rebootstrapAfter, the pool starts over and may find another cluster. Warn callers halfway there, because a
-	// request begun now may be retried after that.
+	// The pool starts over once it has had no response for rebootstrapAfter, and may then find another cluster. Warn callers
+	// after half that time, because a request that begins now may be retried after the pool has started over.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil

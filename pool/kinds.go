@@ -8,12 +8,12 @@ import (
 )
 
 // MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to ask a broker whether it serves a
-// partition of an internal topic. A request about a real group or transaction may block a broker thread while that group
-// or transaction commits. An invented id has no commits to wait for.
+// partition of an internal topic. coordsvc avoids real ids here, because a request about a real group or transaction may
+// block a broker thread while that group or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
 // A waitCause says what a request may wait for inside the broker, such as a disk or ZooKeeper. Higher values mean more
-// harmful waits. From onThread up, the waiting request occupies a broker thread.
+// harmful waits. If the value is onThread or higher, the waiting request occupies a broker thread.
 type waitCause uint8
 
 const (
@@ -98,13 +98,13 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 
-	// Metadata v0 has no way to ask for zero topics. On a connection that is limited to v0, a ping therefore fetches all
-	// topics. Any Metadata request is then as cheap as a ping, so the result is true.
+	// Metadata v0 has no way to ask for zero topics, so on a connection that is limited to v0, even a ping fetches all
+	// topics. On such a connection, every Metadata request is therefore as small as a ping.
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). Such a caller can limit its
-// own memory use with an [Admit] function, so the pool allows it larger Metadata responses.
+// isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). requestKinds marks such a
+// caller's Metadata requests as slow, which allows larger responses. The caller can limit its memory with [Admit].
 func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {

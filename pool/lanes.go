@@ -80,8 +80,8 @@ type oneHandlerKey struct{}
 //   - A response to another caller shows that ZooKeeper works.
 //   - The broker with the blocked thread leaves the cluster.
 //   - A caller passes the lost request to [Cluster.ForgetLookup] (FindCoordinator only).
-//   - 30 seconds pass, if the connection broke early (see slowAfter). An early break may just be a broker restart. After
-//     a later break, the thread is probably blocked, so waiting doesn't end the refusal.
+//   - 30 seconds pass, and the lost request had not yet become slow (see slowAfter). Such an early break may just be a
+//     broker restart. A slow request has probably blocked its thread, so in that case waiting doesn't end the failures.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

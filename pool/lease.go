@@ -87,19 +87,21 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 	return l.conn.authorizer == present, nil
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. The last argument limits the
-// number of requests in flight; fewer are in flight if they are large. The responses in resps[:done] are valid, even if
-// there is an error.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window
+// requests are in flight at a time, or fewer if the requests are large. The responses in resps[:done] are
+// valid, even if there is an error.
 //
 // Exchange waits for each response until RequestTimeout or the end of ctx. If the broker is throttling the connection,
 // RequestTimeout starts when the throttling ends. Most errors leave the lease unusable, and the caller can then only
 // release it. An encoding error leaves it usable: Exchange reads the responses to the earlier requests, and sends neither
 // the bad request nor any later one.
 //
-// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. Exchange calls with such
-// requests take turns, in one queue per broker and API. All requests that need ZooKeeper share a single queue. Before
-// sending, the pool makes sure that the broker responds. If the request ahead goes unanswered for too long, Exchange
-// returns an error that wraps an [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a [QuotaError].
+// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool queues such
+// requests, with one queue per broker and API, except that all requests that need ZooKeeper share a single queue. Before
+// it sends one, the pool makes sure that the broker responds. If an earlier request in the queue goes unanswered for too
+// long, Exchange returns an error that wraps an [OverdueError].
+//
+// If a request times out while the broker is throttling coordsvc, the error normally wraps a [QuotaError].
 //
 // A firewall may silently drop an idle connection. So the first exchange on a lease may test the connection, and replace
 // it if it is dead. Ordinary coordinator lookups skip the test to save a round trip (see [Lease.needsPing]).
@@ -165,9 +167,10 @@ func (l *Lease) IsSlower() bool {
 	})
 }
 
-// Reject tells the pool that the broker has returned an error code that makes the connection unusable, such as
-// ILLEGAL_SASL_STATE when the broker has lost the SASL session. Release then closes the connection. The pool also closes
-// its idle connections to this broker immediately, so that the next lease gets a newly authenticated connection.
+// Reject tells the pool that the broker has returned an error code that makes the connection unusable. An example is
+// ILLEGAL_SASL_STATE, which means that the broker has lost the SASL session. [Lease.Release] will then close the
+// connection. The pool immediately closes its idle connections to this broker too, so that the next lease gets a newly
+// authenticated connection.
 func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.mustBeHeld("Reject")
 	_ = l.conn.Break(SASLFailed, "FindCoordinator", &kafkaconn.CodeError{Code: code})

@@ -2,9 +2,10 @@ package pool
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// A SentLookup records the destination and key type of a FindCoordinator request. Suppose that a lookup for a group gets
-// no response. The broker may be stuck on ZooKeeper while creating __consumer_offsets (see [Lease.ExpectZooKeeper]). To
-// find out, ask the broker at Addr whether that topic exists. KeyType determines which internal topic to ask about.
+// A SentLookup records the destination and key type of a FindCoordinator request, so that the caller can check why the
+// request got no response. The broker may be stuck on ZooKeeper while it creates the internal topic for KeyType, such as
+// __consumer_offsets for a group (see [Lease.ExpectZooKeeper]). To find out, the caller asks the broker at Addr whether
+// that topic exists.
 type SentLookup struct {
 	// Addr is the address of the broker that received the request.
 	Addr    string
@@ -22,15 +23,14 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may be stuck in a broker, or nil. A lookup can get stuck on
-// ZooKeeper while the broker creates an internal topic (see [Lease.ExpectZooKeeper]). Meanwhile, the pool holds back other
-// requests that need ZooKeeper. UnansweredLookup reports a lookup only once its caller has given up or a connection has
-// broken. If the pool has sent another such lookup since the break, the result is the newer one.
+// UnansweredLookup returns a lookup (a FindCoordinator request) that may be stuck in a broker, or nil. A lookup can get
+// stuck if the broker tries to create an internal topic while ZooKeeper is down (see [Lease.ExpectZooKeeper]). While it
+// may be stuck, the pool holds back other requests that need ZooKeeper. A lookup is reported only after its caller has
+// given up or its connection was lost. After such a loss, the result may instead be a newer lookup that needs ZooKeeper.
 //
-// If the broker turns out not to be stuck, pass the result to [Cluster.ForgetLookup]. The pool then stops holding back
-// requests that need ZooKeeper. This shortcut is unsafe after several slow requests have lost their connections. Each
-// could still be blocking a broker thread, and checking one says nothing about the others. So UnansweredLookup doesn't
-// report those requests.
+// If the broker turns out not to be stuck, call [Cluster.ForgetLookup], so that the pool stops holding back requests. If
+// several slow requests have lost their connections, UnansweredLookup reports none of them. Clearing one would not be
+// enough, because the others could still be blocking broker threads.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -43,10 +43,10 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup stops the wait for a FindCoordinator request that [Cluster.UnansweredLookup] has reported. Such a request
-// can block a broker thread while the broker creates an internal topic in ZooKeeper. To avoid blocking more threads, the
-// pool holds back other ZooKeeper requests. ForgetLookup lets them through again. Call it only after the broker at
-// lookup.Addr confirms that the internal topic for lookup.KeyType exists.
+// ForgetLookup stops the wait for a FindCoordinator request that [Cluster.UnansweredLookup] has reported, and lets other
+// ZooKeeper requests through again. The pool holds those back because such a request can block a broker thread while the
+// broker creates an internal topic in ZooKeeper. So call ForgetLookup only once the creation is known to be over: the
+// broker at lookup.Addr must have confirmed that the internal topic for lookup.KeyType exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -62,9 +62,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// isPausedByLostLookup reports whether the lane's pause is due to a FindCoordinator request. A [lane] pauses (refuses
-// requests) after a request loses its connection, because that request may still be blocking a broker thread.
-// [Cluster.ForgetLookup] may end the pause early only if the result is true. The caller holds ln.mu.
+// isPausedByLostLookup reports whether [Cluster.ForgetLookup] may end the [lane]'s pause early. That requires two things
+// of the requests that have lost their connections: the latest was a FindCoordinator request, and no more than one of them
+// was slow. The caller holds ln.mu.
 func (ln *lane) isPausedByLostLookup() bool {
 	// ln.pause grows each time a slow request loses its connection, so a value above firstPause means that several were
 	// lost. The pause must then run its course, because an earlier request could still be blocking a broker thread.

@@ -30,12 +30,13 @@ const (
 	// then fail, instead of waiting for a stuck request. Large requests and slow links get extra time (see
 	// [lane.startTimer]).
 	overdueAfter = time.Second
-	// firstPause is the initial backoff of a [lane]. When a slow request loses its connection, it may still be blocking a
-	// broker thread. Each new request could block one more, so the lane refuses requests for this long.
+	// firstPause is how long a [lane] refuses new requests after a slow request has lost its connection. Later
+	// losses cause longer pauses. The lost request may still be blocking a broker thread, and each new request
+	// could block another thread.
 	firstPause = 30 * time.Second
-	// pauseFactor keeps retries from using up a broker's request handler threads, of which there are eight by default. Each
-	// slow request that loses its connection may leave one thread blocked. So the pause before the next attempt grows (30 s,
-	// 2 min, 8 min and so on), which allows only seven attempts in a day.
+	// pauseFactor multiplies a lane's pause each time another slow request loses its connection: 30 s, 2 min, 8 min and so
+	// on. Each such request may leave one of the broker's request handler threads blocked. The growing pause allows only
+	// seven attempts in a day, which is fewer than the eight threads that a broker has by default.
 	pauseFactor = 4
 )
 
@@ -45,12 +46,12 @@ const (
 //   - The caller's request was sent and timed out, and ZooKeeper is the likely cause.
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
-	// than a healthy broker would take. It may be the caller's own request or an earlier one.
+	// than a healthy broker would take. The stuck request may be the caller's own, or an earlier one.
 	ZooKeeper bool
-	// Final is true if waiting and retrying won't help. Suppose that a slow request loses its connection while
-	// it waits for ZooKeeper. Its broker thread may stay blocked, and its response will never arrive. A retry
-	// could block a second thread, which [OneHandler] and [Config.OneHandler] forbid. Only with those options
-	// does the pool keep refusing and set Final.
+	// Final is true if waiting and retrying won't help, because the pool will keep refusing the request. That happens only
+	// with [OneHandler] or [Config.OneHandler], after a slow request has lost its connection while it waited for ZooKeeper.
+	// That request's response will never arrive, and its broker thread may stay blocked. A retry could block a second
+	// thread, which those options forbid.
 	Final bool
 
 	text string
@@ -117,8 +118,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 
-	// Suppose that the previous request lost its connection while waiting for ZooKeeper. The lane is free again, but the
-	// broker's thread may still be blocked. req could block a second thread, so the lane may have to refuse it.
+	// The lane is free, but may still refuse req if the previous request lost its connection. That request may still be
+	// blocking a broker thread, for example by waiting for ZooKeeper, so req could block a second one.
 	if err := ln.refusal(oneHandler); err != nil {
 		<-ln.slot
 		return err
@@ -131,9 +132,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 
-	// When the timer fires, the request counts as overdue, and everyone waiting for the lane gets an error. If the request
-	// needs ZooKeeper, a delay suggests an outage, so the timer starts now. Any other request may be slow just because it is
-	// large. Its timer starts only when its sender gives up (see [Cluster.awaitResponse]).
+	// A timer marks the request as overdue if it stays unanswered, and everyone waiting for the lane then gets an error. If
+	// the request needs ZooKeeper, a delay suggests an outage, so start the timer now. Any other request may be slow just
+	// because it is large, so its timer starts only when its sender gives up (see [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
@@ -181,8 +182,8 @@ func (ln *lane) refusal(oneHandler bool) error {
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
-	// A slow request has lost its connection, and may still be blocking a broker thread. [OneHandler] forbids blocking a
-	// second thread, so refuse the new request even after the pause has run out.
+	// ln.pause is set when a slow request loses its connection. That request may still be blocking a broker thread, and
+	// [OneHandler] forbids blocking a second one. So refuse the new request, however much time has passed.
 	case oneHandler && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
@@ -227,9 +228,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the [lane] for the next request. After a lost connection, the lane may be refusing requests in case a broker
-// thread is blocked (see [lane.refusal]). Pass true if a response has shown that the broker is not blocked. The lane then
-// forgets the lost connections and stops refusing.
+// leave frees the [lane] for the next request. Set recovered if a response has shown that no broker thread is blocked. The
+// lane then forgets its lost connections, and stops refusing requests because of them (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -300,18 +300,18 @@ func (ln *lane) forget(b *broker) {
 	}
 	ln.broker = nil
 
-	// Suppose that a request to b lost its connection, so the pool suspects a ZooKeeper outage and refuses requests. Now
-	// Kafka has removed b from the cluster, which takes a working ZooKeeper. So stop refusing requests.
+	// Kafka needs ZooKeeper to remove a broker from the cluster, so b's removal shows that ZooKeeper works. If the lane was
+	// paused because of a suspected ZooKeeper outage, let it accept requests again.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
 	}
 }
 
-// closeIfSlow keeps a dead connection from blocking the [lane], a queue that sends one request at a time. It is called
-// when a firewall has silently dropped some connection to broker b (see [Cluster.replace]). The lane's current request may
-// be on a dead connection too, and would then wait forever. If that request went to b and is slow (see [lane.isSlow]),
-// closeIfSlow closes its connection.
+// closeIfSlow keeps a dead connection from blocking the [lane], a queue that sends one request at a time. If a firewall
+// has silently dropped one connection to broker b (see [Cluster.replace]), it may have dropped others too, and a request
+// on one of those would wait forever. So if the lane's current request went to b and is slow (see [lane.isSlow]),
+// closeIfSlow closes that request's connection.
 func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

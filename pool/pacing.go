@@ -5,10 +5,10 @@ import (
 	"runtime"
 )
 
-// The commands ok-to-stop and is-whole send several requests to every broker at once. With hundreds of brokers, a lookup
-// would have to wait behind thousands of these requests for the CPU and for the pool's lock. This file spreads that work
-// out over time. It never makes a request to one broker wait for another broker's response, and its delays don't count
-// against a broker's health.
+// The commands ok-to-stop and is-whole send several requests to every broker at once. With hundreds of
+// brokers, thousands of these requests would compete with lookups for the CPU and the pool's lock. This file
+// spreads that work out over time. It never makes a request to one broker wait for another broker's
+// response, and its delays don't count against a broker's health.
 
 // maxGivingWay is how many low-priority callers may pass through [Cluster.giveWay] at a time. The others wait.
 const maxGivingWay = 8
@@ -25,16 +25,16 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// This caller has low priority, so goroutines that are already waiting for c.mu should run first. Taking the lock puts
-	// it in line behind them. No data needs protection here.
+	// Take c.mu only to queue behind the goroutines that are already waiting for it, so that they run before this
+	// low-priority caller. No data needs protection here.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may delay opening a new connection for this caller. The delay keeps too many dials from
-// running at once. Meanwhile, the caller waits up to lateAfter for an existing connection to become free. Only
-// low-priority callers can be delayed (see [Yielding]).
+// mayPace reports whether the pool may delay opening a new connection for this caller, to keep too many dials from running
+// at once. During the delay, the caller waits up to lateAfter for an existing connection to become free. Only low-priority
+// callers can be delayed (see [Yielding]).
 func (c *Cluster) mayPace(want *Want) bool {
 	// A postponed dial must still finish within AcquireTimeout. So don't postpone if dials are slow or the timeout is short.
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter

@@ -29,8 +29,8 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// needsOtherBroker reports whether w asks for a broker by its id, and node is a different id. NoNode stands for all
-// brokers, so the result is then false.
+// needsOtherBroker reports whether w is waiting for one specific broker other than node. It returns false if node is
+// NoNode, which stands for all brokers.
 func (w *waiter) needsOtherBroker(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -44,7 +44,8 @@ type grant struct {
 }
 
 // take gives the caller an idle connection, or else a place in the queue (a [waiter]). It fails if the queue is full or
-// the pool is closed. Set isRetry if the caller's last connection was unusable.
+// the pool is closed. Set isRetry if the caller's last connection was unusable. Such a caller may join even a full queue,
+// and goes ahead of the other callers of its priority.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -122,9 +123,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		defer c.mu.Unlock()
 		w.paced = false
 
-		// Suppose that the caller is waiting for broker 2, which the pool preferred. But broker 2 is hung, so its connections
-		// all stay busy. After lateAfter without a response, the pool stops preferring broker 2. So check now whether another
-		// broker can serve the caller.
+		// Check whether another broker can serve the caller now. The caller may be waiting for a preferred
+		// broker that has hung, and whose connections are therefore all busy. The pool stops preferring a broker
+		// that has not responded for lateAfter.
 		c.serveQueueAt(w.node)
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
@@ -366,9 +367,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts dials for the waiters that need one particular broker. Along the way, it counts the
-// waiters that need no particular broker, and returns the count for [Cluster.dialForWaiters]. Pass a broker's id to skip
-// the waiters for other ids, or NoNode to consider all waiters.
+// dialForSpecificBrokers starts dials for the waiters that each need a particular broker. It returns the number of waiters
+// that accept any broker, for [Cluster.dialForWaiters]. The parameter node is a filter: waiters that ask for another
+// broker id are skipped. With NoNode, no waiter is skipped.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -419,9 +420,9 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable fails the queued callers that no broker can serve now, so that they don't wait until their deadlines. For
-// example, a caller may need a broker that is down and still in its dial backoff. Pass a broker's id to skip the callers
-// that are waiting for other ids, or NoNode to check all callers.
+// failUnservable returns an error to each queued caller that no broker can serve, so that the caller doesn't wait until
+// its deadline. For example, the caller may need a broker that is down. It checks the callers that could have used the
+// given node, or all callers if node is NoNode.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -484,9 +485,8 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether the unconnected broker b might support version v of FindCoordinator. Suppose that broker 1 is
-// too old for v, and broker 2 is down. If broker 2 might support v, the error should blame the outage, not the version.
-// The caller holds c.mu.
+// maySupport reports whether the unconnected broker b might support version v of FindCoordinator. If it might, a failed
+// Acquire should report that b is down, rather than that the cluster is too old for v. The caller holds c.mu.
 //
 // The pool learns a broker's FindCoordinator versions only by connecting to it.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {

@@ -23,8 +23,9 @@ type SASL = kafkaconn.SASL
 //	Refused    called if the authentication fails, so that the next attempt does not use the same ticket
 type KerberosLogin = kafkaconn.KerberosLogin
 
-// A LoginOutageError is returned by a function in [SASL] if the service that issues the credentials is unreachable or
-// overloaded. The kind of the pool's error is still [SASLFailed], but the pool dials again within about a second. Its fields:
+// A LoginOutageError means that the service that issues the credentials is unreachable or overloaded. The functions in
+// [SASL] return it. The pool reports it as [SASLFailed], like any failed login, but dials again within about a second. Its
+// fields:
 //
 //	Service  the service's name for use in a message, such as "the KDC"
 //	Err      the cause

@@ -17,10 +17,9 @@ type stall struct {
 	connections int   // how many connections have timed out since then
 }
 
-// minStalledConnections is how many new connections must open and then time out before the pool reports a
-// [stall]. Suppose that a firewall starts dropping packets just after one connection opens. That connection
-// times out although the broker is healthy, but no second connection can open. Requiring two therefore keeps
-// the pool from blaming the broker for the firewall.
+// minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. It is
+// two, so that the pool doesn't blame a healthy broker when a firewall starts dropping packets. Such a firewall can make
+// one connection time out just after it has opened, but then lets no second one open.
 const minStalledConnections = 2
 
 // noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection

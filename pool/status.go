@@ -80,8 +80,8 @@ type ClusterStatus struct {
 	Ready bool
 	// LastResponse is when a broker last responded on a fully established connection; zero if none has.
 	LastResponse time.Time
-	// LastError is the newest [BrokerStatus.LastError] among the pool's current brokers, or nil if there is none. It
-	// normally stays set after the broker recovers, but an error about a slow DNS lookup disappears when that lookup ends.
+	// LastError is the newest [BrokerStatus.LastError] among the pool's current brokers, or nil if there is none. An error
+	// normally stays here after its broker recovers, but one about a slow DNS lookup disappears when that lookup ends.
 	LastError *BrokerError
 }
 
@@ -179,8 +179,9 @@ func (c *Cluster) Offering(api kafkawire.APIKey) (nodes []int32) {
 	return nodes
 }
 
-// OffersNoACLs reports whether the pool has connected to brokers, and none of them offers DescribeAcls. Such brokers may
-// still check permissions, but kafka-acls.sh cannot manage the permissions through them.
+// OffersNoACLs reports whether every broker that the pool has connected to lacks the DescribeAcls API. It is
+// false before the first connection. Such brokers may still check permissions, but kafka-acls.sh cannot
+// manage permissions through them.
 func (c *Cluster) OffersNoACLs() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

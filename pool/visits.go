@@ -73,8 +73,8 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
 
 	for _, b := range slices.Clone(queue) {
-		// Suppose that one address has refused our login. Trying the remaining addresses could lock the account, so stop. Also
-		// stop if the pool has lost contact with the cluster.
+		// Stop once an address has refused our login, because trying the remaining addresses could lock the account. Also stop
+		// if the pool has lost contact with the cluster.
 		if !c.Ready() || round.wasRefused.Load() {
 			break
 		}
@@ -176,9 +176,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
 
-	// The broker list is recorded only if we don't know yet which cluster this address leads to. Behind a load balancer,
-	// each check can reach a different broker. Recording every list would sooner or later pick up a stale one. That could
-	// make a healthy broker look cut off from the controllers (see cutoff.go).
+	// Record the broker list only once, while we don't yet know which cluster this address leads to. Don't record it on
+	// every check: behind a load balancer, each check can reach a different broker, so sooner or later one would return a
+	// stale list. That could make a healthy broker look cut off from the controllers (see cutoff.go).
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

@@ -19,11 +19,11 @@ import (
 // the count after 30 minutes without a failure.
 const (
 	// firstLoginPause is the wait after the broker first refuses a login at an address where logins used to work. It is
-	// short, because a newly rotated password may not have reached Kafka yet.
+	// short, because the refusal may end soon: a newly rotated password may just not have reached Kafka yet.
 	firstLoginPause = 2 * time.Minute
-	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing
-	// with the same account, and together they could reach five failures. So this wait exceeds the 30 minutes
-	// after which the count resets.
+	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing with the same
+	// account, and together they could reach the five failures that lock it. So the pause outlasts the 30 minutes after
+	// which the count is reset.
 	secondLoginPause = 32 * time.Minute
 	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool
 	// waits this long in three cases (see [logins.beginPause]):
@@ -97,7 +97,8 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		// A refused login pauses the checks of an address. The success at b ends the pause at "other" in two cases:
+		// After an address refuses a login, the pool pauses its periodic checks of that address. The login at b has just
+		// succeeded, so end such a pause at another address in two cases:
 		//   - b had refused our login too, so its success shows that the credentials work again.
 		//   - The credentials' issuer (a token endpoint, a KDC or AWS) caused the pause. All addresses share that issuer, and
 		//     it has just worked for b.
@@ -107,8 +108,9 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	}
 }
 
-// mayLogIn reports whether [Cluster.visit] may try a SASL login at the bootstrap address b. After a refused login, visits
-// to that address pause. During the pause, mayLogIn returns true only if the password or token has changed.
+// mayLogIn reports whether [Cluster.visit] may try a SASL login at the bootstrap address b. After a refused
+// login, the pool pauses its visits to that address. During the pause, mayLogIn returns true only if the
+// password or token has changed.
 func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	c.mu.Lock()
 	last := b.logins

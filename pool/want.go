@@ -42,9 +42,9 @@ func (w *Want) matchesNodeAndAddr(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that might suit the caller: those with the wanted node id, or else all brokers. It uses the
-// index c.byNode because the ok-to-stop command can have callers waiting for every broker of a large cluster. Scanning
-// all brokers for each waiting caller would hold the lock for long, and so delay lookups. The caller holds c.mu.
+// candidates returns the brokers that might suit the caller: those with the wanted node id, or else all brokers. It uses
+// the index c.byNode because, during ok-to-stop, each broker of a large cluster can have its own waiting caller. Scanning
+// all brokers for each of those callers would hold the lock for long, and so delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
@@ -67,8 +67,8 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b is the better choice of two brokers with the same rank (see [Cluster.rank]). A broker outside
-// w.Avoid beats one that is listed there. Otherwise the less busy broker wins; pass true for lessBusy if b is less busy.
+// prefers reports whether b is a better choice than other, which has the same rank (see [Cluster.rank]). If only one of
+// them is in w.Avoid, that one loses. Otherwise the result is lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	// w.Avoid lists the brokers that the caller has already tried. Among healthy brokers, [Cluster.rank] already puts the
 	// untried ones first. But all unhealthy brokers have the same rank, tried or not. This check makes a retry prefer an

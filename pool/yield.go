@@ -69,9 +69,8 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.yieldingLimit() && c.mayDial(b, now)
 }
 
-// waitsForYieldingLimit reports whether [Cluster.yieldingLimit] may be the reason why a caller is still queued. That limit
-// applies only to low-priority callers (see [Yielding]). The result is true if any suitable broker has reached the limit.
-// The caller holds c.mu.
+// waitsForYieldingLimit reports whether a queued caller may be waiting because of [Cluster.yieldingLimit]. That is so if
+// want has low priority (see [Yielding]) and accepts a broker that has reached the limit. The caller holds c.mu.
 func (c *Cluster) waitsForYieldingLimit(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isAtYieldingLimit(want, b) })
 }
@@ -109,7 +108,7 @@ func (c *Cluster) preemptFor(w *waiter) {
 	}
 }
 
-// servesLookups reports whether a connection to b is lent for work of normal priority, such as a coordinator lookup.
+// servesLookups reports whether any connection to b is in use for work of normal priority, such as a coordinator lookup.
 // The caller holds c.mu.
 func (c *Cluster) servesLookups(b *broker) bool {
 	for cn := range c.open {
