@@ -55,7 +55,8 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 			go func(index int) { ended <- d.try(ctx, addresses, index) }(begun)
 			begun++
 			running++
-			// Allow for a slow link by adding twice the duration of the last successful dial. This adds at most DialTimeout.
+			// Allow for a slow link by adding twice the duration of the last successful dial. [Dialer.try] caps d.took at half
+			// of DialTimeout, so this adds at most DialTimeout.
 			late = time.After(nextAddressAfter + 2*time.Duration(d.took.Load()))
 		}
 		select {

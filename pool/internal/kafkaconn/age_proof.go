@@ -19,26 +19,26 @@ import (
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven means that the server's age can only be guessed. Suppose that it answers Metadata v0, and then hangs up
-	// on v1. It may be older than Kafka 0.10, or the hang-up may be a coincidence. The negotiation doesn't fail: it replaces
-	// the lost connection, and treats the server as old.
+	// errAgeUnproven means that the server answered Metadata v0 but not v1, so its age can only be guessed. It may be older
+	// than Kafka 0.10, or the failure may be a coincidence. The negotiation doesn't fail: it replaces the lost connection,
+	// and treats the server as old.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server ignored ApiVersions because it is older than Kafka 0.10. It returns the ApiVersions
-// version to use with the server, or noAPIVersions if the server is that old.
+// proveAge finds out whether a server ignored ApiVersions because it is older than Kafka 0.10. If so, it returns
+// noAPIVersions. Otherwise it returns the version in which to send ApiVersions requests to the server.
 //
 // To tell old from new, proveAge sends a Metadata v1 request. An old server ignores the requested version, and responds in
-// the v0 format (see ageProof). FindCoordinator would be an unsafe choice for this check, because it can create a topic.
+// the v0 format (see ageProof). Don't use FindCoordinator instead of Metadata here, because it can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 
-	// An old server may hang up on Metadata v1, but so may a server that is going down. To tell them apart, first send
-	// Metadata v0, which even an old server answers.
+	// An old server may hang up on Metadata v1, but so may a server that is going down. So first send Metadata v0, which
+	// even an old server answers. If that works, the server is running, and a hang-up on v1 probably means that it is old.
 	if _, err := c.Brokers(ctx); err != nil {
 		return 0, asNotKafka(err)
 	}
@@ -72,9 +72,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guessPseudoVersion decides how long the Dialer relies on a guess that the server is older than Kafka 0.10. If the server
-// seemed old last time too, and a request has timed out, it returns noAPIVersions. That result lasts for [learnedFor].
-// Otherwise it returns guessedNoAPIVersions, which lasts only for [GuessedFor].
+// guessPseudoVersion returns the value that the Dialer stores when it guesses that the server is older than Kafka 0.10. If
+// it returns guessedNoAPIVersions, the Dialer negotiates again after [GuessedFor]. If it returns noAPIVersions, the Dialer
+// waits longer, for [learnedFor].
 func (n *negotiation) guessPseudoVersion() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		// This server lets unknown requests time out, so each negotiation delays lookups by seconds. Negotiate less often.

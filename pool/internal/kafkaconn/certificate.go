@@ -36,9 +36,9 @@ func markRejections(cfg *tls.Config) {
 	}
 }
 
-// nextExpiry returns when the next of the handshake's certificates expires, or nil if none will. Suppose
-// that one expired yesterday, but the handshake still succeeded. Our TLS configuration evidently tolerates
-// that certificate, so nextExpiry skips it.
+// nextExpiry returns the earliest expiry time among the handshake's certificates that have not expired yet, or nil if
+// there is no such certificate. It skips expired certificates, because the handshake succeeded despite them, so our TLS
+// configuration evidently tolerates them.
 func nextExpiry(state tls.ConnectionState) (first *time.Time) {
 	for _, cert := range append(slices.Concat(state.VerifiedChains...), state.PeerCertificates...) {
 		isSooner := first == nil || cert.NotAfter.Before(*first)

@@ -122,9 +122,9 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited describes the connection's last wait for a response. The first result is when the wait began. If the broker was
-// throttling us, the wait begins when the throttling ends. The second result is the time from that start until a read or
-// write failed. It is 0 if nothing has failed.
+// Waited describes the connection's last wait for a response. The result "since" is when the wait began. If the broker was
+// throttling us, the wait begins when the throttling ends. The result "silence" is how long the wait had lasted when a
+// read or write failed, or 0 if nothing has failed.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
@@ -186,9 +186,10 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 // millisecond. Stale uses this test only if it can't peek at the socket, that is, check for data without consuming any.
 const readTestAfter = time.Second
 
-// Stale reports whether the broker has closed an idle connection, or has sent unexpected bytes on it. The argument is how
-// long the connection has been idle. If the transport doesn't support peeking, Stale assumes that the connection is fine
-// until that time reaches readTestAfter.
+// Stale reports whether the broker has closed an idle connection, or has sent unexpected bytes on it. The
+// argument is how long the connection has been idle. Stale normally peeks at the socket. If the transport
+// doesn't support that, Stale tries a short read instead, but only if idle is at least readTestAfter. Before
+// then, it assumes that the connection is fine.
 func (c *Conn) Stale(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet

@@ -218,8 +218,8 @@ func (d *Dialer) addrSetting() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress extends the given advice with a way to fix the address, such as "or correct kafka.brokers". Use it for
-// errors that a wrong address could explain.
+// orCorrectAddress appends a second suggestion to advice: fix the address, in kafka.brokers or with kafka.address-map. Use
+// it for errors that a wrong address could explain.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -233,9 +233,9 @@ func (d *Dialer) orCorrectAddress(advice string) string {
 	}
 }
 
-// These texts name Kafka's connection limits in error messages. A limit per client IP address makes Kafka
-// close a new connection, whereas a limit per broker or listener only delays it. Both apply before Kafka
-// reads a byte, even of the TLS handshake.
+// Error messages use these texts to refer to Kafka's connection limits. A limit per client IP address makes Kafka close a
+// new connection, whereas a limit per broker or listener only delays it. Kafka applies both before it reads anything from
+// the connection, so even before the TLS handshake.
 const (
 	limitThatCloses = "a broker connection limit (max.connections.per.ip, or the quota connection_creation_rate)"
 	limitThatDelays = "a broker connection limit (max.connections or max.connection.creation.rate)"
@@ -243,11 +243,12 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// limitAsLikelyCause returns the first item for a message such as "likely causes: a connection limit, an overloaded
-// broker". The item is the argument plus a comma. With TLS, it is empty, so the message names only the other causes.
+// limitAsLikelyCause returns the first item for an error's list of likely causes: limit, which describes a
+// connection limit of the broker, followed by a comma and a space. With TLS, it returns "", so that the list
+// has only the other causes.
 func (d *Dialer) limitAsLikelyCause(limit string) string {
-	// Kafka applies its connection limits before the TLS handshake. With TLS, the handshake has already succeeded, so no
-	// limit can have caused the failure.
+	// With TLS, this failure came after the handshake. Kafka applies its connection limits before the handshake, so no limit
+	// can have caused it.
 	if d.cfg.TLS != nil {
 		return ""
 	}

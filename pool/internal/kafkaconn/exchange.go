@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// maxInFlight limits the total bytes of pipelined requests, to prevent a deadlock. A broker stops reading while it writes
-// a response, so the client's next write could block forever. The limit is small enough for the requests to fit into the
-// kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may exceed
-// the limit, because the broker reads all of it before responding.
+// maxInFlight limits the total bytes of pipelined requests, to prevent a deadlock. A broker reads no request until it has
+// written its response, and the client reads no response until it has written its requests. So the requests must fit into
+// the kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may
+// exceed the limit, because the broker reads all of it before responding.
 const maxInFlight = 64 << 10
 
 // exchange holds the progress of one call of [Conn.Exchange].
@@ -33,7 +33,7 @@ type exchange struct {
 // number of requests in flight. The responses in resps[:done] are valid, even if there is an error.
 //
 // An I/O or protocol error breaks the connection. If a request can't be encoded, the connection stays usable: Exchange
-// stops sending at that request, reads the responses to the earlier ones, and returns the encoding error.
+// sends neither that request nor the later ones, reads the responses to the earlier ones, and returns the encoding error.
 func (c *Conn) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if len(reqs) != len(resps) {
 		return 0, fmt.Errorf("%d requests, but %d responses to fill", len(reqs), len(resps))
@@ -200,8 +200,9 @@ func (c *Conn) receive(x *exchange) error {
 	return nil
 }
 
-// These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of its frame,
-// and a hostile server can pick the most expensive content. So each limit is close to what a real broker may need.
+// These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of
+// its frame, and a hostile server can send the content that grows the most. So each limit is only a little
+// above what a real broker may send.
 const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size

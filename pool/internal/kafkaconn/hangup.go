@@ -32,8 +32,8 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 	return &hangUpError{cause, api}
 }
 
-// orProxyLacksVersion adds a second possible cause to the message about a closed connection. Some proxies pass on the
-// broker's list of API versions, although they can't parse all of those versions.
+// orProxyLacksVersion adds a second possible cause to the message about a closed connection. Some proxies forward the
+// broker's list of API versions unchanged, but close the connection if a request uses a version that they can't parse.
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
 // ClosedOn reports whether err means that the peer hung up during a request, and if so returns that request's API. It

@@ -2,9 +2,9 @@ package kafkaconn
 
 import "errors"
 
-// Named rewrites an error text with Config.SettingNames. It replaces the names of coordsvc's settings, such as
-// kafka.brokers, with the names that the user knows for this cluster. If Config.SettingNames is nil, Named returns the
-// text unchanged.
+// Named rewrites an error text with Config.SettingNames, so that the text names each setting as the user would write it
+// for this cluster. For example, kafka.brokers may become clusters.prod.brokers. If Config.SettingNames is nil, Named
+// returns the text unchanged.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text
@@ -12,9 +12,9 @@ func (cfg *Config) Named(text string) string {
 	return cfg.SettingNames(text)
 }
 
-// NamedError returns a copy of an [Error] that refers to settings by the names that the user wrote (see [Config.Named]).
-// This applies to the error's text, and to the cause and advice that [Parts] returns. The chain of wrapped errors stays
-// intact. If err is not itself an *Error, NamedError returns err unchanged.
+// NamedError returns a copy of an [Error], in which each setting has the name that the user wrote (see [Config.Named]).
+// The names change in the error's text, and in the cause and advice that [Parts] returns. The chain of wrapped errors
+// stays intact. If err is not itself an *Error, NamedError returns err unchanged.
 func (cfg *Config) NamedError(err error) error {
 	e, ok := err.(*Error) //nolint:errorlint // the text of an error around it would be lost
 	if !ok || cfg.SettingNames == nil {

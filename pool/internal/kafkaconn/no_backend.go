@@ -10,8 +10,8 @@ import (
 // This file recognizes a proxy that can't reach its broker. A TCP proxy just closes the connection, but the Kafka proxy
 // Kroxylicious first answers ApiVersions with UNKNOWN_SERVER_ERROR. That response doesn't show that the broker is alive.
 
-// backendDials is the maximum number of times to dial a bootstrap address whose proxy can't reach a broker. The proxy may
-// choose another broker for each connection.
+// backendDials is the maximum number of times to dial a bootstrap address that leads to a proxy, if the proxy fails to
+// reach a broker. Dialing again can help, because the proxy may choose a different broker for each connection.
 const backendDials = 5
 
 var errNoBackend = Advise(errors.New("a proxy probably can't reach the broker, because ApiVersions returned UNKNOWN_SERVER_ERROR"),
@@ -31,8 +31,8 @@ func (c *Conn) lacksBackend(key kafkawire.APIKey, id int32, frame []byte) bool {
 	return isOurs && code == kafkawire.ErrUnknownServerError
 }
 
-// mayReachAnother reports whether to dial a bootstrap address again after its proxy could not reach a broker. For the
-// next connection, the proxy may choose a broker that is running.
+// mayReachAnother reports whether to dial a bootstrap address again. That is worthwhile if the address is a proxy that has
+// just failed to reach a broker, because the proxy may send the next connection to another broker that is running.
 func (n *negotiation) mayReachAnother(err error, dials int) bool {
 	return errors.Is(err, errNoBackend) && !n.d.Advertised && dials < backendDials
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// A user can turn on TLS and SASL in two ways: with kafka.tls.* and kafka.sasl.*, or with a prefix such as SASL_SSL://
-// in kafka.brokers. The advice in this file matches the way that the user chose.
+// A user can turn on TLS and SASL in two ways: with kafka.tls.* and kafka.sasl.*, or with a prefix such as SASL_SSL:// in
+// kafka.brokers. The advice in this file matches the way that the user chose.
 
 // tlsAdvice says how to turn TLS on. There is no advice to turn it off, because a failed handshake doesn't prove that a
 // listener is plaintext: a TLS listener at its connection limit fails in the same ways.

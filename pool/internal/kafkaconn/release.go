@@ -25,10 +25,12 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers lets us guess a broker's Kafka release from its API versions. Each row names an API version that first
-// appeared in that release, from oldest to newest. Kafka 3.3 and 3.4 offer clients the same API versions, so they share a
-// row. Don't base a new row on an API that brokers forward to the controller. An older controller limits the offered
-// versions of such APIs, which could make the broker look older too.
+// releaseMarkers lets us guess a broker's Kafka release from its API versions. Each row names a release, and an API version
+// that first appeared in it. The rows run from oldest to newest. Kafka 3.3 and 3.4 offer clients the same API versions, so
+// they share a row.
+//
+// Don't base a new row on an API that brokers forward to the controller. For such an API, a broker offers only the versions
+// that the controller supports too. So an older controller could make the broker look older than it is.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},
@@ -61,9 +63,9 @@ var releaseMarkers = []releaseMarker{
 	{"4.4", kafkawire.APIKeyAPIVersions, 5},
 }
 
-// release returns the release of Apache Kafka that offers these versions, such as "3.7", "3.3 or 3.4" or "4.4 or
-// later". It returns "" if no release matches, as happens with other Kafka-compatible products, which choose the
-// versions of each API independently.
+// release returns the Apache Kafka release that matches the API versions in v. The result is a text such as "3.7", "3.3 or
+// 3.4" or "4.4 or later". It is "" if no release matches, as happens with other Kafka-compatible products, which choose
+// the versions of each API independently.
 func (v *Versions) release() string {
 	shows := func(s releaseMarker) bool { return v.Offered(s.api).Max >= s.version }
 	next := slices.IndexFunc(releaseMarkers, func(s releaseMarker) bool { return !shows(s) })

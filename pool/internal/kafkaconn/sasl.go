@@ -29,8 +29,8 @@ type SASL struct {
 	// Kerberos replaces Credential for GSSAPI. It begins a login to a broker, and needs the broker's host name because
 	// that is part of the broker's principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
-	// Timeout limits each call of Credential, Sign and Kerberos, not counting the wait for DNS. If it is shorter than
-	// DialTimeout, DialTimeout applies.
+	// Timeout limits each call to the Credential, Sign or Kerberos field, not counting the wait for DNS. The actual limit is
+	// the longer of Timeout and DialTimeout.
 	Timeout time.Duration
 }
 
@@ -266,8 +266,8 @@ func (c *Conn) failLogin(err error) error {
 	return c.broken
 }
 
-// exchangeToken sends a token without Kafka's headers. If a response is expected, it reads the broker's token in
-// the same format.
+// exchangeToken sends a SASL token with only a 4-byte length in front, and no Kafka request header. If answered is true,
+// it then reads the broker's token, which is framed the same way.
 func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) ([]byte, error) {
 	if err := c.usable(ctx); err != nil {
 		return nil, err

@@ -50,8 +50,8 @@ func (d *Dialer) startTLS(ctx context.Context, c *Conn) error {
 	}
 }
 
-// ReplacedSNI reports whether the TLS handshake used a configured server name instead of the broker's host name. It
-// returns false if the broker's host is an IP address, which is never sent as SNI anyway.
+// ReplacedSNI reports whether the TLS handshake sent a configured server name in place of the broker's host name. If the
+// broker's host is an IP address, it returns false: TLS never sends an IP address as SNI, so nothing was replaced.
 func (c *Conn) ReplacedSNI() bool {
 	return c.tls != nil && c.tls.replacesHost() && net.ParseIP(c.tls.host) == nil
 }

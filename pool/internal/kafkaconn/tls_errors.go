@@ -164,9 +164,9 @@ func sentByBroker(err error) []*x509.Certificate {
 }
 
 // explainValidity diagnoses a certificate that has expired or is not valid yet. brokerChain holds the certificates that
-// the broker sent. For an expired certificate, the advice says where to replace it. The broker's own certificate and any
-// intermediate CA in brokerChain must be replaced on the broker. Any other CA certificate must be replaced in
-// kafka.tls.ca-file.
+// the broker sent. For an expired certificate, the advice says where to replace it:
+//   - on the broker, if it is the broker's own certificate, or an intermediate CA that the broker sent
+//   - in kafka.tls.ca-file otherwise
 func explainValidity(cert *x509.Certificate, brokerChain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(brokerChain) > 0 && !cert.Equal(brokerChain[0]) {

@@ -17,12 +17,13 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed marks a connection that must be replaced after [GuessedFor], to check the broker's age again. The broker
-	// responded to neither ApiVersions nor Metadata v1. That suggests Kafka before 0.10, but doesn't prove it. Guessed is
-	// false if [negotiation.guessPseudoVersion] has decided to trust a repeated guess.
+	// Guessed reports an unconfirmed guess that the broker is older than Kafka 0.10. It responded to neither ApiVersions nor
+	// Metadata v1, which suggests such an old release but doesn't prove it. The connection must therefore be replaced after
+	// [GuessedFor], so that the guess is checked again. Once repeated checks agree, [negotiation.guessPseudoVersion] may
+	// accept the guess as confirmed, and Guessed is then false.
 	Guessed bool
-	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
-	// is "" if no release matches.
+	// Release names the Apache Kafka release that offers the same APIs as this broker, such as "3.7", "3.3 or 3.4" or "4.4
+	// or later". It is "" if no release matches.
 	Release string
 
 	// APIVersions is the version of the ApiVersions request that the broker responded to. It is -1 if the broker is treated

@@ -140,9 +140,9 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
 
-	// Suppose that the connection closes on ListGroups. The cause could be a missing SASL login, or a proxy that blocks
-	// ListGroups. But a proxy must allow Metadata, because every client needs it. So blame SASL only for essential APIs like
-	// Metadata (see [IsEssential]).
+	// Blame SASL only if the hang-up came on an essential API like Metadata (see [IsEssential]). Every client
+	// needs those, so a proxy must allow them. A hang-up on another API, such as ListGroups, could also come
+	// from a proxy that blocks that API.
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
