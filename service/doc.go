@@ -46,7 +46,7 @@ package service
 //
 // There are three special cases:
 //
-//   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
+//   - If a broker is slow, its keys also go to another broker. The first result that needs no retry wins (finder_hedge.go).
 //   - One bad key can make a whole request fail. So keys whose requests keep getting no valid response are retried in
 //     smaller and smaller batches, until the bad key is alone (finder_isolate.go).
 //   - Groups or transactional ids in the same partition of the internal topic have the same coordinator. So a call with

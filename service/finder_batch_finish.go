@@ -38,8 +38,8 @@ func (b *batch) failUnanswered(err error) {
 }
 
 // reportBrokerHealth tells the pool that the batch's broker works, if that broker has returned at least one coordinator.
-// If a key succeeded here after failing on other brokers, it also asks the pool to avoid those brokers for a while,
-// because they were probably at fault.
+// If a key has succeeded here after failing on other brokers, those brokers were probably at fault. reportBrokerHealth
+// then also asks the pool to avoid them for a while.
 func (b *batch) reportBrokerHealth() {
 	reported := false
 	for i := range b.results {
@@ -90,7 +90,7 @@ func (b *batch) settle(brokerCount int) {
 
 // deliver passes the batch's new results, b.results[b.delivered:], to the waiting calls. If a key will be retried, its
 // error is only provisional: a call returns that error only if the call runs out of time. brokerCount is the number of
-// known brokers. The caller holds Finder.mu.
+// known brokers, which affects whether a key is retried. The caller holds Finder.mu.
 func (b *batch) deliver(brokerCount int) {
 	for ; b.delivered < len(b.results); b.delivered++ {
 		i := b.delivered
@@ -99,9 +99,10 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// Save this error for the call to return if it runs out of time during the retry. But suppose that this batch was
-		// slow, so its keys were resent (b.hedged). The newer attempt saves an error, and then this batch times out. That
-		// timeout must not overwrite the saved error. So a hedged batch saves only errors from Kafka itself.
+		// The key will be retried. Save this error, so that the call can return it if time runs out during the retry.
+		//
+		// If this batch was slow and its keys were resent (b.hedged), save the error only if it is a Kafka error code. That
+		// keeps a late timeout of this batch from overwriting an error that the newer attempt has already saved.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -112,15 +113,15 @@ func (b *batch) deliver(brokerCount int) {
 }
 
 // decide chooses what happens to the key at index i: its result is delivered, or the key is retried now or later. The
-// second argument is the number of known brokers. The rules are in finder_retry.go.
+// argument brokers is the number of known brokers. The rules are in finder_retry.go.
 func (b *batch) decide(i, brokers int) decision {
 	l := b.lookups[i]
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Blame a key only if a request for that key alone has failed, as in a one-key batch. Suppose that a batch pipelines
-		// separate requests for keys x, y and z (b.single). The broker answers x and then closes the connection. Only y gets
-		// the blame, because the broker may never have read the request for z.
+		// Blame a key only if a request for that key alone has failed. That is the case in a one-key batch. If a batch
+		// pipelines a separate request for each key (b.single), only the first unanswered key gets the blame, because the
+		// broker may never have read the later requests.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

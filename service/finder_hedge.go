@@ -10,27 +10,27 @@ import "time"
 // A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
 // have left when the batch begins.
 //
-//   - A broker that is silent on all connections seems frozen. If there is another broker, the Finder hedges when the
-//     most urgent call has used half of its remaining time. It waits at least 0.25 s and at most 1 s.
-//   - Otherwise the Finder is more patient, and hedges when the least urgent call has used half of its remaining time.
-//     It waits at least 1 s, but never longer than RequestTimeout.
+//   - A broker that is silent on all connections seems frozen. If there is another broker, the Finder hedges after half
+//     of the most urgent call's remaining time. This delay is at least 0.25 s and at most 1 s.
+//   - Otherwise the Finder is more patient, and hedges after half of the least urgent call's remaining time. This delay
+//     is raised to at least 1 s, and then capped at RequestTimeout.
 //
 // For example, suppose that a call has a timeout of 5 s, and the cluster has several brokers. If the first broker is
 // completely silent, the keys go to another broker after 1 s (maxHedge). If the first broker still answers other requests,
 // the Finder waits 2.5 s, half of the timeout.
 //
-// Hedging doesn't cancel the original request, because its response may still arrive first. Suppose that two waiting calls
-// have 2 s and 4 s left. The original request then stays open for up to 4 s. This time is raised to at least minExchange,
-// and then capped at RequestTimeout.
+// Hedging doesn't cancel the original request, because its response may still arrive first. That request stays open for as
+// long as any call can wait. For example, if two calls have 2 s and 4 s left, its timeout is 4 s. The timeout is at least
+// minExchange, but never more than RequestTimeout.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is how long a batch waits for a response even if its calls give up sooner. The pool closes a connection
-	// when a request on it times out. Without this minimum, a call with a 1 ms deadline could close a healthy connection. A
-	// shorter timeout from RequestTimeout or [pending.isolate] takes precedence.
+	// minExchange is the least time that a batch waits for a response, even if the callers waiting for the batch give up
+	// sooner. The pool closes a connection when a request on it times out. Without this minimum, a call with a 1 ms deadline
+	// could close a healthy connection. A shorter timeout from RequestTimeout or [pending.isolate] takes precedence.
 	minExchange = time.Second
 )
 

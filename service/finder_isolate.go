@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// One bad key can make a broker or a proxy close the connection, send an invalid response, or go silent. Such a request
-// is called lost, and none of its keys gets a result. This file isolates the bad key, so that the other keys succeed.
+// One bad key in a request can make a broker or a proxy close the connection, send an invalid response, or
+// go silent. The request is then called lost, and none of its keys gets a result. This file isolates the bad
+// key, so that the other keys succeed.
 //
 // The Finder can't tell which key is bad, so it narrows the keys down. After two lost requests in a row, a key becomes a
 // suspect. Suspects are sent apart from ordinary keys, one batch per key type at a time, so that they can't tie up many
 // connections. Their batches shrink with each loss, for example from 64 keys to 8 and then to 1. A valid response for a
 // key, however late, clears the suspicion.
 //
-// Suppose that the Finder is retrying a suspected key, and a new call asks for the same key. Sending it in an ordinary
-// batch could make the good keys in that batch fail too. So the new call waits until the retry has ended.
+// While the Finder is retrying a suspected key, a new call for the same key waits until the retry has ended, because
+// sending the key in an ordinary batch could make the good keys in that batch fail too.
 
 const (
-	// suspectAfter is how many requests in a row for a key must get no valid response before the Finder suspects that the
-	// key is the cause.
+	// suspectAfter is the number of lost requests in a row after which the Finder suspects that a key in them is the cause.
+	// A request is lost if it gets no valid response.
 	suspectAfter = 2
 	// splitFactor controls how fast the Finder narrows down a bad key. Suppose that a batch of 80 suspected keys gets no
 	// valid response. The Finder divides 80 by splitFactor, and retries the keys in batches of at most 10.
@@ -41,8 +42,8 @@ type suspicion struct {
 	atMost int       // the maximum number of keys in the lookup's next batch; 0 means no limit
 }
 
-// countLoss records that the key was in a request that got no valid response. keyCount is the number of keys in that
-// request. After repeated losses, the key's next batch must be smaller, which narrows down the bad key.
+// countLoss records that the key was in a request with keyCount keys that got no valid response. After repeated losses, it
+// limits the size of the key's next batch. Smaller batches help to find out which key makes the requests fail.
 func (s *suspicion) countLoss(keyCount int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
@@ -96,9 +97,9 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate limits the harm that batch b can do. Its keys are suspects: one of them may be making brokers close connections
-// or stop responding. isolate caps the timeout of b. It also makes new calls for these keys wait until b has ended. That
-// keeps a bad key from being mixed with good keys again. The caller holds Finder.mu.
+// isolate prepares batch b, whose keys are suspects: one of them may be making brokers close connections or stop
+// responding. It caps the timeout of b, and makes new calls for these keys wait until b has ended. Otherwise those calls
+// would put the bad key into an ordinary batch, together with good keys. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
@@ -133,8 +134,8 @@ func (p *pending) stopHolding(l *lookup) {
 }
 
 // clearSuspect stops treating the key as a suspect (a key whose requests keep getting lost). Call it when a late response
-// for the key arrives. New calls for the key then don't wait behind the suspects, and get the normal timeout. The caller
-// holds Finder.mu.
+// shows that the broker can answer for the key after all. New calls for the key then get the normal timeout, and don't
+// wait behind the suspects. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -199,9 +200,9 @@ func (b *batch) addBadKeyHint(lost []*lookup) {
 	}
 }
 
-// adapt updates the timing for retries of suspected keys (see [isolation]) after batch b has finished. If b was slow,
-// later retries get a longer timeout. If the retries keep failing, they get a backoff. The argument loss is b's error if a
-// bad key could explain it, as with a closed connection. Otherwise loss is nil.
+// adapt adjusts the timeout and the backoff for retrying suspected keys (see [isolation]) after batch b has finished. A
+// slow batch lengthens the timeout, and repeated failures start the backoff. The parameter loss is b's error if a bad key
+// could have caused it, such as a closed connection. Otherwise it is nil.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

@@ -81,8 +81,8 @@ func (n *line) leave(results []Result) {
 	}
 }
 
-// first returns the lookup that the next batch begins with, or nil if none is waiting. Batches alternate between the short
-// and the long queue (see [line]), and an empty queue loses its turn.
+// first returns the lookup that the next batch begins with, or nil if none is waiting. Batches alternate between the two
+// queues (see [line]), and an empty queue loses its turn.
 func (n *line) first() *lookup {
 	for range n.queues {
 		queue := n.queues[n.turn]

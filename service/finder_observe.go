@@ -30,8 +30,8 @@ type Tracer interface {
 	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch: at
 	// least one, and at most 100. The returned context is derived from ctx, and the function done ends the span.
 	Batch(ctx context.Context, calls []context.Context, t kafkawire.KeyType, keys int) (batch context.Context, done func([]Result))
-	// Exchange begins a child span of a batch's span, for sending requests to a broker and reading the responses. The
-	// returned function ends the child span.
+	// Exchange begins a span that covers sending a batch's requests to a broker and reading the responses. It is a child of
+	// the batch's span. The returned function ends it.
 	Exchange(batch context.Context) (done func(Exchange))
 }
 

@@ -10,8 +10,8 @@ import (
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
 // A batch first waits for a connection, and only then takes its keys. So while all connections are busy, keys accumulate
-// for one larger batch. To keep the pool's queue short, each of the two queues (fresh and suspects) has at most one batch
-// waiting for a connection.
+// for one larger batch. At most two batches wait for a connection, one for p.fresh and one for p.suspects. That keeps the
+// pool's queue short.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -80,8 +80,8 @@ func (p *pending) add(c *findCall) {
 // joinable returns the unsent lookup for key, so that calls for the same key can share one request. It returns nil if
 // there is none. The second result is the queue where the key belongs.
 func (p *pending) joinable(key string) (*lookup, *line) {
-	// This entry may be a placeholder, which collects new calls while a suspected key is being retried (see
-	// [pending.isolate]).
+	// A key in p.suspects may be making brokers hang or close connections. New calls for such a key must join its entry
+	// there (see [pending.isolate]).
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
 	}
@@ -116,9 +116,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues the lookups for a retry after a pause, without blocking the caller. New calls for the same keys don't
-// wait out the pause, but start separate lookups. Keys suspected of breaking requests are the exception: [pending.isolate]
-// can make new calls wait for the retry.
+// addLater queues the lookups for a retry after a pause, without blocking the caller. New calls for the same keys normally
+// start separate lookups, and so skip the pause. But if a key is suspected of making requests fail, [pending.isolate] may
+// hold its new calls back until the retry.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -141,8 +141,8 @@ func (p *pending) dispatch() {
 		p.endLinger()
 	}
 
-	// Start a batch for the queued keys. Skip that if an earlier batch is still waiting to be filled (p.taking), because the
-	// keys can join that batch.
+	// Start a batch for the queued keys. Skip that if an earlier batch has started but hasn't taken its keys yet (p.taking),
+	// because that batch can take these keys too.
 	if p.fresh.queued > 0 && !p.taking {
 		p.taking = true
 		p.startBatch(&p.fresh)
@@ -210,8 +210,8 @@ func (p *pending) endLinger() {
 }
 
 // capacity returns how many keys a batch on this connection should take. A broker without FindCoordinator v4 needs a
-// request for each key, and it handles a connection's requests one at a time. For such a broker, the waiting keys are
-// therefore spread over several connections, which work in parallel. The caller holds Finder.mu.
+// request for each key, and it handles a connection's requests one at a time. Such a broker gets smaller batches, so that
+// the waiting keys spread over several connections, which work in parallel. The caller holds Finder.mu.
 func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys
@@ -223,9 +223,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns the total that [pending.capacity] divides by the number of connections to get a batch size. The
-// total always includes the queued keys. On a slow link, it also includes the keys in flight, unless another broker is
-// clearly faster. The caller holds Finder.mu.
+// keysToSpread returns how many keys to spread evenly over the connections. [pending.capacity] derives the batch size from
+// this number. It always includes the queued keys. On a slow link, it also includes the keys in flight, unless another
+// broker is clearly faster. The caller holds Finder.mu.
 //
 // For example, suppose that there are 100 keys and 4 connections. If the keys in flight are counted, the total stays at
 // 100, and every batch gets 25 keys. If only the queued keys are counted, the total drops with each batch. The batches
@@ -233,9 +233,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 
-	// If we count only the queued keys, the batches get smaller as the queue empties. Smaller batches leave fewer keys
-	// waiting for a slow broker, but need more round trips. That is worth it if round trips are cheap, or if this broker is
-	// slower than another.
+	// If we count only the queued keys, the batches get smaller as the queue empties. A slow broker then holds
+	// up fewer keys, at the cost of more round trips. Accept that cost if round trips are cheap, or if this
+	// broker is slower than another.
 	if lease.Latency() < fastLink || lease.IsSlower() {
 		return from.queued
 	}

@@ -30,8 +30,8 @@ func (x *lookupExchange) add(keys []string) {
 	x.responses = append(x.responses, &lookupResponse{x: x, keys: keys})
 }
 
-// A lookupResponse receives the broker's answer to one FindCoordinator request. Its Decode method matches the
-// coordinators to the requested keys, and passes the results to the lookupExchange.
+// A lookupResponse is the broker's answer to one FindCoordinator request. Its Decode method matches the coordinators to
+// the requested keys, and passes the results to the [lookupExchange].
 type lookupResponse struct {
 	kafkawire.FindCoordinatorResponse
 
@@ -59,8 +59,9 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// The entry for keys[i] should be rows[i]. If it isn't, this map remembers i, so that the second loop can fill in
-	// results[i]. Only requested keys go into the map, so an oversized response can't make it grow.
+	// A broker normally answers in the order of the request, so rows[i] belongs to keys[i]. If keys[i] is not in that row,
+	// the map misplaced records the key and i, and the second loop searches for the key's row. The map holds only requested
+	// keys, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

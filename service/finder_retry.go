@@ -116,8 +116,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 }
 
 // copyForResend returns a copy of the lookup, so that the key can be sent in another batch for the calls that are still
-// waiting. The copy avoids the broker at addr. It also avoids the brokers tried earlier, until every broker has been
-// tried. Pass "" for addr if no broker was just tried.
+// waiting. The copy lists the brokers for that batch to avoid: the one at addr, and those tried earlier. Once all brokers
+// have been tried, it lists only addr. Pass "" for addr if no broker was just tried.
 func (l *lookup) copyForResend(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil

@@ -21,10 +21,9 @@ type sample struct {
 // maxChance (see [sample.isConclusive]).
 const maxChance = 1e-9
 
-// newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. The
-// remaining keys reuse those results, which works only if coordsvc hashes keys to partitions as the brokers
-// do. The sample must be large enough to confirm this (see [sample.isConclusive]). newSample returns nil if
-// it can't build such a sample from at most half of the keys.
+// newSample chooses a few keys from each partition for the Finder to look up. The remaining keys reuse those results. That
+// works only if coordsvc hashes keys to partitions as the brokers do, so the sample must be large enough to confirm this
+// (see [sample.isConclusive]). newSample returns nil if it can't build such a sample from at most half of the keys.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -69,9 +68,9 @@ func (s *sample) chooseKeys(t kafkawire.KeyType, keys []string, perPartition int
 	}
 }
 
-// isConclusive reports whether the confirmed keys show that the brokers and coordsvc hash keys to partitions alike.
-// Suppose that coordsvc hashes a key to partition 7, and broker 2 leads that partition. The key is confirmed if Kafka
-// names broker 2 as its coordinator. confirmedKeys holds indexes into the call's keys.
+// isConclusive reports whether enough keys are confirmed to show that coordsvc maps keys to partitions in the same way as
+// the brokers. For each key, coordsvc computes the partition. The key is confirmed if Kafka names that partition's leader
+// as the coordinator. confirmedKeys holds indexes into the call's keys.
 //
 // A key can get the expected coordinator by coincidence. With 3 brokers that lead equally many partitions, the
 // probability is 1/3 for one key, 1/9 for two keys, and so on. isConclusive requires enough keys to bring that

@@ -6,8 +6,8 @@ import (
 )
 
 // doubtRefusals handles authorization errors that arrive shortly before the SASL session expires. It marks them for a
-// retry, and makes the pool stop using the connection. Amazon MSK with IAM denies every key once it considers the
-// session expired, so only a new connection can show whether the key itself is denied.
+// retry, and makes the pool stop using the connection. Amazon MSK with IAM may already consider the session expired, and
+// then denies every key. Only a new connection can show whether the key itself is denied.
 func doubtRefusals(lease *pool.Lease, results []Result) {
 	if !lease.SessionWaning() {
 		return

@@ -18,9 +18,9 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each list is stored in a [listingSlot], which callers can share to save memory. Suppose that caller A has read its first
-// page. Caller B then asks for the same key type, brokers and partitions. B's newer list replaces A's list in the slot
-// (see [keptListings.keep]), so A's second page comes from B's list.
+// Each list is stored in a [listingSlot], which callers can share to save memory. A newer list for the same key type,
+// brokers and partitions replaces the one in the slot (see [keptListings.keep]). So a caller's second page may come from a
+// list that was read for another caller.
 //
 // A later page must never have older data than the caller's first page. So ListKeys reads each first page from Kafka, and
 // records the [listingSlot]'s random id in the page token. Later pages reuse only a slot that the token names. That is
@@ -38,9 +38,9 @@ type listingSlot struct {
 	expiry    *time.Timer
 }
 
-// find returns a stored key list for serving a later page, or nil if there is none. The list must be for the same key
-// type, brokers and partitions (see [keyQuery.selection]). It must also be in a slot that the caller has used before. The
-// argument "ids" names those slots, and comes from the page token.
+// find returns a stored key list for serving a later page, or nil if there is none. ids comes from the page token, and
+// names the slots (see [listingSlot]) that the client may reuse. The list must be in one of those slots, and must be for
+// the same key type, brokers and partitions (see [keyQuery.selection]).
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -39,8 +39,8 @@ func resultsToProto(results []Result, errs *errorWriter) *coordsvcv1.FindCoordin
 	return resp
 }
 
-// coordinatorMessages lets all rows with the same coordinator share one message, which is safe because nobody changes
-// the message. It is indexed by node id.
+// coordinatorMessages holds one protobuf message per coordinator, by node id. All results with the same coordinator share
+// that message, which is safe because nobody changes it.
 type coordinatorMessages map[int32]*coordsvcv1.CoordinatorResult_Coordinator
 
 func (known coordinatorMessages) messageFor(c Coordinator) *coordsvcv1.CoordinatorResult_Coordinator {

@@ -44,9 +44,10 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 	}
 }
 
-// refuseIfCreationHangs keeps lookups from using up a broker's request handler threads. While ZooKeeper is down, each
-// lookup that makes Kafka create the internal topic blocks one thread. If the creation seems to hang, the function returns
-// a failed result for each key. If the lookup may go ahead, both return values are nil.
+// refuseIfCreationHangs returns a failed result for each key if Kafka seems to be stuck creating the internal topic, such
+// as __consumer_offsets. A lookup makes Kafka create that topic if it is missing. While ZooKeeper is down, each such
+// lookup blocks one of the broker's request handler threads, so more lookups could use them all up. If the lookup may go
+// ahead, both return values are nil.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()

@@ -8,8 +8,8 @@ import (
 
 const minOvertime = time.Second
 
-// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. They need it to
-// compute the verdict and recheck the cluster, because one silent broker can use up the whole timeout. The client in
+// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. One silent broker can
+// use up the whole timeout, which would leave no time to compute the verdict and recheck the cluster. The client in
 // package remote extends its own timeout accordingly.
 func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
@@ -30,7 +30,7 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 		margin := left - withMargin(left)
 
 		// Suppose that withMargin ends the RPC's regular work 100 ms before the caller's deadline. This context then ends 50
-		// ms later. That leaves 50 ms to recheck the cluster, and 50 ms to deliver the response.
+		// ms before that deadline. That leaves 50 ms to recheck the cluster, and 50 ms to deliver the response.
 		limit = min(limit, left-margin/2)
 	}
 
