@@ -60,8 +60,8 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal tells the user why a broker denied an action, such as "list reassignments". Use it only for actions that need
-// DESCRIBE on CLUSTER, because it normally blames the lack of that permission.
+// refusal returns the reason why a broker denied an action, such as "list reassignments". Use it only for actions that
+// need DESCRIBE on CLUSTER, because it blames the lack of that permission, unless coordsvc is known to have it.
 func (view *View) refusal(action string) Cause {
 	// coordsvc already has DESCRIBE on CLUSTER, so advice to grant that permission would not help.
 	if view.SeesAllGroups {

@@ -57,8 +57,8 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request. Use it for large responses. To keep
-// the response fresh, it joins only a request that was sent after the given time, usually the start of the call.
+// askShared is like askNode, but concurrent calls with the same argument id share one request. Use it for large responses.
+// To keep the response fresh, it joins only a request that was sent after the time began, usually the start of the call.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -89,9 +89,10 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like [askAny], but the caller chooses how soon to try more brokers when one is slow. With an interval of 1s
-// and a maxCopies of 3, requests start at 0s, 1s and 2s. The first success wins. Each request does its own retries. Once a
-// request gives up, no new ones start.
+// askHedged is like [askAny], but the caller chooses how soon to try more brokers when one is slow. It starts up to
+// maxCopies copies of the request, one per interval. For example, with an interval of 1s and a maxCopies of 3, they start
+// at 0s, 1s and 2s. The first success wins. Each copy retries on its own (see askInTurn). Once a copy has failed for good,
+// askHedged starts no more copies, but still waits for the running ones.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

@@ -30,9 +30,9 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators takes a second look at the keys diagnosed as [PartitionsChanged]. A key's coordinator
-// should be the leader of the key's partition. If FindCoordinator has named another broker, the key may work
-// anyway. So askOtherCoordinators asks that broker, and stores the result in [Explanation.AtCoordinator]. It
+// askOtherCoordinators takes a second look at the keys diagnosed as [PartitionsChanged]. A key's coordinator is normally
+// the leader of the key's partition. For these keys, FindCoordinator may have named a different broker, which may still
+// serve the key. So askOtherCoordinators asks the named broker, and stores the result in [Explanation.AtCoordinator]. It
 // skips a key whose lookup failed.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
@@ -61,7 +61,8 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	})
 
 	unresolved := withFinding(all, "")
-	// A coordinator that answered for some keys isn't hung. The time just wasn't enough for all keys, so report a timeout.
+	// errUnanswered would blame the coordinator, but a coordinator that answered for some keys isn't hung. The call just had
+	// too little time for all keys, so report that the call's deadline has passed.
 	if errors.Is(err, errUnanswered) && len(unresolved) < len(all) {
 		err = context.DeadlineExceeded
 	}
@@ -141,9 +142,9 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 		return ping(ctx, lease, all)
 	}
 
-	// Start by asking the coordinator whether it serves one key from each partition. An answer such as "still loading"
-	// applies to all keys of that partition. An answer such as "not authorized" applies only to the one key. In that case, a
-	// second round asks about the partition's other keys.
+	// Pick one key from each partition, and ask the coordinator whether it serves those keys. An answer such as "still
+	// loading" applies to all keys of that partition. An answer such as "not authorized" applies only to the picked key. In
+	// that case, a second round asks about the partition's other keys.
 	var first []*Explanation
 	byPartition := map[int32][]*Explanation{}
 	for _, e := range all {

@@ -43,9 +43,9 @@ type Description struct {
 	Pattern    string
 	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports that a transaction is stuck. For a group, one of the group's offsets stayed pending in an open
-	// transaction during repeated checks. For a transactional id, the transaction's state stayed PrepareCommit, PrepareAbort
-	// or PrepareEpochFence.
+	// Blocked reports that a transaction is stuck. For a group, this means that one of its offsets stayed pending in an open
+	// transaction during repeated checks. For a transactional id, it means that the transaction stayed in the state
+	// PrepareCommit, PrepareAbort or PrepareEpochFence.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
 	// topic does not work.
@@ -63,7 +63,7 @@ const (
 	// describedPerRequest limits the keys per describe request. The response is large, because it holds the assignment of
 	// each member of each group.
 	describedPerRequest = 250
-	// maxClientText limits the length of strings that Kafka's clients choose, such as client ids, in bytes.
+	// maxClientText is how many bytes coordsvc keeps of a string chosen by a Kafka client, such as a client id.
 	maxClientText = 250
 )
 
@@ -203,8 +203,8 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		unresolved = slices.DeleteFunc(unresolved, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
 	}
 
-	// Suppose that the broker is too old to show groups without members, or coordsvc doesn't support a group's type. A group
-	// could then exist although no API found it. So don't report such groups as missing.
+	// None of the describe APIs found the remaining groups. They may exist anyway, if the broker is too old to show groups
+	// without members, or if coordsvc doesn't support their type. If so, doubt is set, and they aren't reported as missing.
 	if doubt != nil {
 		setNotSeen(unresolved, doubt)
 		return nil
@@ -216,7 +216,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 }
 
 // readGroup finds e's key among the groups of a describe response, and stores its description or error in e. It returns
-// false if the broker has no such group of this type, so that the caller can try the next type.
+// false only if the broker says that it has no such group of this type, so that the caller can try the next type.
 func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, how detail) bool {
 	n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
 	if n < 0 {

@@ -27,9 +27,8 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 
 var errDoubtful = errors.New("another broker may have better results")
 
-// find looks up the coordinators of the keys, at a broker with up-to-date metadata. If a key's error may be
-// specific to that broker (see [Found.Doubtful]), find repeats the lookup at another broker. Call it only if
-// the internal topic exists.
+// find asks a broker with up-to-date metadata for the coordinators of the keys. If a key gets an error that another broker
+// might not return (see [Found.Doubtful]), find asks another broker. Call it only if the key type's internal topic exists.
 func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
 	var doubtful atomic.Pointer[[]Found]
 	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {

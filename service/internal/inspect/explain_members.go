@@ -88,8 +88,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		m.Partitions = new(uint32(has.Partitions))
 		d.Unassigned = d.Unassigned && has.Partitions == 0
 
-		// Find the members that the rebalance is waiting for. Some Kafka versions don't report which partitions a member still
-		// has to give up, so check instead whether the member's epoch is behind the group's.
+		// Find the members that the rebalance is waiting for. It waits for members to give up partitions, but some Kafka
+		// versions don't report those partitions. So look for members whose epoch is still behind the group's.
 		outdated := d.State == "Reconciling" && has.Epoch < a.Epoch
 		switch {
 		case has.Epoch == kafkawire.EpochLeft:
@@ -102,8 +102,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
-	// Suppose that member x must give up a partition, and member y only gains one. Only x gets the state Awaited, because y
-	// can catch up at its next heartbeat. If nobody is losing partitions, y gets that state instead.
+	// Mark as Awaited the members that the rebalance is waiting for. Those are the members that must give up partitions. A
+	// member that only gains partitions can catch up at its next heartbeat, so mark it only if no member is losing any.
 	if losingPartitions == nil {
 		losingPartitions = gainingPartitions
 	}
@@ -143,9 +143,9 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// The group's regular expression can reveal any topic name. So show it only to a caller who may see all topics. Asking
-	// about the empty name tests exactly that. Permissions are name prefixes, and only the all-covering empty prefix matches
-	// the empty name.
+	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics.
+	// maySeeTopic("") tests for that: permissions are name prefixes, and only the empty prefix, which allows every topic,
+	// matches the name "".
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

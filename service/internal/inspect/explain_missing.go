@@ -25,8 +25,9 @@ func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Abse
 	return all
 }
 
-// whyNoOffsetsTopic explains why Kafka can't create __consumer_offsets. It returns nil unless that topic is missing and
-// can't be created. It doesn't check the other internal topics, because many clusters never need them.
+// whyNoOffsetsTopic returns an explanation if __consumer_offsets is missing and Kafka can't create it. It returns nil
+// otherwise, or if it can't tell, for example because the broker's configs are unreadable. It doesn't check the other
+// internal topics, because many clusters never need them.
 func (i *Inspector) whyNoOffsetsTopic(ctx context.Context, view *View) *Explanation {
 	topic := &view.Topics[0]
 	hidesConfigs := i.cluster.IDsDenied() || i.cluster.IDsPaused()
@@ -50,15 +51,15 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// creationFacts shows whether the cluster has enough brokers to create the missing topic with its replication
-	// factor.
+	// creationFacts holds what is needed to decide whether Kafka can create a missing internal topic. The cluster must have
+	// enough brokers for the topic's replication factor.
 	type creationFacts struct {
 		factor  int32
 		brokers int
 		kraft   bool
 	}
-	// Ask one broker for the topic's configured replication factor, and assume that the others have the same value. An error
-	// is safe to ignore, because the topic is still reported as missing.
+	// Ask one broker for the topic's configured replication factor, and assume that all brokers agree. If the request fails,
+	// ignore the error: the topic is still reported as missing, only without this explanation.
 	f := orZero(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (creationFacts, error) {
 		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {

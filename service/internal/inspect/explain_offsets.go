@@ -39,10 +39,11 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks one coordinator's groups that may be stuck behind an open transaction. Suppose that a group has
-// committed offset 40 on a partition, and an open transaction has written offset 50. The offset 50 is "pending": consumers
-// must wait until the transaction ends. The map stores 40 under the group's Explanation and the partition. If
-// [pendingOffsets.check] later reads a different committed offset, the partition is making progress.
+// pendingOffsets tracks one coordinator's groups that may be stuck behind an open transaction. An offset is "pending"
+// if such a transaction has written it, and consumers must then wait until the transaction ends.
+//
+// For each group, the map has the partitions with a pending offset, and holds their last committed offsets. If
+// [pendingOffsets.check] later sees a committed offset change, that partition is making progress.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -50,9 +51,9 @@ type topicPartition struct {
 	partition int32
 }
 
-// check is the [keyCheck] for groups. It returns the groups that still seem stuck on some partition: an offset is pending,
-// and the committed offset hasn't changed since the last check. A pending offset alone proves nothing, because a busy
-// producer can have one at every check, each time from a new transaction.
+// check is the [keyCheck] for groups. It returns the groups that still seem stuck on some partition: an open transaction
+// has a pending offset there, and the committed offset hasn't changed since the last check. A pending offset alone proves
+// nothing, because a busy producer can have one at every check, each time from a new transaction.
 func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	// A broker that is too old for RequireStable never makes consumers wait for pending offsets, so no group is stuck.
 	if !speaks(lease, kafkawire.APIKeyOffsetFetch, kafkawire.FirstStableOffsets) {
@@ -134,9 +135,9 @@ func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, sus
 // partitions of the topics that the group consumes. Later, they are only those on which the group may still be stuck
 // (see [pendingOffsets]).
 //
-// If the group's topics are unknown or have too many partitions, partitionsToFetch returns nil. The request then names
-// no partitions, and Kafka returns only those that have a committed offset. That is a last resort, because it misses a
-// partition whose very first commit is stuck.
+// partitionsToFetch returns nil if it doesn't know the group's topics, or if they have too many partitions. The request
+// then names no partitions, and Kafka returns only those that have a committed offset. That is a last resort, because it
+// misses a partition whose very first commit is stuck.
 func (h pendingOffsets) partitionsToFetch(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

@@ -33,8 +33,9 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 	}
 
-	// Skip the search if q.MaySee limits which keys the caller may see. That filter covers only the requested key type, so a
-	// query for a group could reveal a forbidden transactional id.
+	// Skip the search if q.MaySee limits which keys the caller may see. That filter covers only the requested
+	// key type, but the search looks at the other type. So a query for a group could reveal a transactional id
+	// that the caller may not see.
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}
@@ -51,8 +52,8 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
 	}
 
-	// Ask every working broker about the keys. Locating the right broker with FindCoordinator could create an
-	// internal topic.
+	// Ask every working broker about the keys, instead of locating their coordinator. A FindCoordinator request could create
+	// the internal topic of the other key type.
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
 		return orZero(askNodeOrAddress(ctx, i.cluster, view, node, ask)) // this is only a hint, and doesn't affect the finding

@@ -97,8 +97,8 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// check is the [keyCheck] that tests whether partitions stay unassigned. It fetches a fresh Description of each group with
-// DescribeGroups. It returns the groups in which some partition from w.unowned is still unassigned.
+// check is the [keyCheck] for groups that seemed to have unassigned partitions (w.unowned). It sends DescribeGroups to
+// refresh each group's Description, and returns the groups in which one of those partitions is still unassigned.
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))

@@ -15,9 +15,9 @@ const (
 	// searchTimeout limits how long Explain waits for the brokers to list their keys, for example to suggest a similar
 	// name.
 	searchTimeout = 2 * time.Second
-	// Explain caches the name that it suggests for a misspelled key, for at most searchCacheTTL. It does so only if the
-	// search covered more than longSearchKeys keys. Without the cache, running "coordsvc watch" on a key that does not
-	// exist would make the brokers list all keys every second.
+	// If the brokers list more than longSearchKeys keys, Explain caches its "did you mean" suggestion for up
+	// to searchCacheTTL. Without the cache, "coordsvc watch" on a misspelled key would make the brokers list
+	// all keys every second.
 	longSearchKeys = 5_000
 	searchCacheTTL = time.Minute
 	maxSearches    = 100
@@ -59,9 +59,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closestNames searches the lists for the name closest to each key. For the key "ordrs", it might return "orders", or ""
-// if no name is within a few typos. It skips exact matches, and names that maySee rejects. The second result counts the
-// candidates examined. If ctx ends during a long search, the first result is nil.
+// closestNames searches the lists for the name closest to each key, such as "orders" for the key "ordrs". It skips exact
+// matches, and names that maySee rejects. It returns one name per key ("" if none is within a few typos), and the number
+// of candidates examined. If ctx ends during a long search, it returns a nil slice.
 func closestNames(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

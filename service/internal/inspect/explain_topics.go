@@ -14,8 +14,8 @@ import (
 // In a stable group, every partition of a subscribed topic should have a leader, and be assigned to a member. This file
 // reads the topics and checks the leaders, and explain_owners.go checks the assignment.
 
-// SomePartitions summarizes a set of partitions. Count is their number, and Topics is the number of topics that they
-// belong to. Names lists the first few of these topics that the caller may see.
+// SomePartitions summarizes a set of partitions. Count is the number of partitions, and Topics is the number of topics
+// that contain them. Names lists up to maxNamedTopics of those topics, and omits any that the caller may not see.
 type SomePartitions struct {
 	Count, Topics int
 	Names         []string
@@ -118,7 +118,7 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 			d.Leaderless.add(topic, sizes[topic].leaderless, how)
 
 			// A group may subscribe to a topic that has yet to be created, which is usually harmless. Report a missing topic
-			// only if the group has nothing at all to read, or if members are still assigned to that topic.
+			// only if the group has nothing at all to read, or if its members still own partitions of that topic.
 			isNeeded := d.Unassigned || slices.Contains(d.subscription.inUse, topic)
 			if sizes[topic].isMissing && isNeeded {
 				d.Missing.add(topic, 1, how)

@@ -32,9 +32,9 @@ func stuckCheckGap(t kafkawire.KeyType, why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
-// A keyCheck asks a coordinator once about the suspects, which are keys that seem to be stuck in a bad state, such as a
-// group with unassigned partitions. It returns the keys that still seem stuck. If it returns an error, the list also
-// includes the keys that it could not check.
+// A keyCheck asks a coordinator, once, whether the suspects are still stuck. A suspect is a key that seems to be in a bad
+// state, such as a group with unassigned partitions. The result lists the keys that still seem stuck. After an error, it
+// also lists the keys that could not be checked.
 type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error)
 
 // checkTransactions sets Description.Blocked for the keys that have a stuck transaction.

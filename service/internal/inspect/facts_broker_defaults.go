@@ -19,9 +19,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// readDefaultEarly returns the brokers' highest default min.insync.replicas. A broker reveals its default in the configs
-// of any topic that inherits the setting (see [Inspector.readDefault]). Using an internal topic for this avoids waiting
-// for the list of user topics. The result is the zero value if no internal topic inherits the setting.
+// readDefaultEarly returns the highest default min.insync.replicas of any broker. A broker reveals its default in the
+// configs of any topic that inherits the setting (see [Inspector.readDefault]). This function uses an internal topic, so
+// it need not wait for the list of user topics. It returns the zero value if no internal topic inherits the setting.
 func (i *Inspector) readDefaultEarly(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -30,9 +30,9 @@ func (i *Inspector) readDefaultEarly(ctx context.Context, f *Facts) brokerDefaul
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. If [Inspector.beginOwnDefaults] didn't get a
-// broker's default, readDefault asks that broker for the configs of the given topic. The topic must not set its own
-// min.insync.replicas, so that the response shows the broker's default.
+// readDefault returns the highest default min.insync.replicas of all brokers. If it doesn't know a broker's default yet
+// (see [Inspector.beginOwnDefaults]), it reads the configs of the given topic from that broker. So pass a topic that
+// doesn't override the default.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -45,8 +45,9 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 		}
 	}
 
-	// Ask the remaining brokers for the topic's min.insync.replicas. The topic doesn't set a value, so each broker reports
-	// its own default. In a ZooKeeper cluster this can be slow, because coordsvc asks one broker at a time.
+	// Ask the remaining brokers for the topic's min.insync.replicas. The topic doesn't set a value, so each
+	// broker reports its own default. In a ZooKeeper cluster this can be slow, because the pool sends requests
+	// that need ZooKeeper one at a time.
 	ofOthers, notSeen := i.highestDefault(ctx, f.View, topic, others)
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
@@ -54,9 +55,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // beginOwnDefaults asks brokers for their default min.insync.replicas in the background. The returned function waits for
 // the values and returns them by node id, with 0 meaning unknown.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection when asked for broker configs. The pool identifies a broker by
-	// reading the node id from those same configs. So an identified broker has already handled this request once. Ask only
-	// those brokers.
+	// Some Kafka-compatible servers close the connection when asked for broker configs. So ask only brokers that have
+	// answered such a request before. The pool sends one to confirm a broker's node id (see [pool.Cluster.Identified]).
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -110,8 +110,8 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // topic that doesn't set the value. So highestDefault asks each broker about the given topic, which must not set
 // min.insync.replicas.
 //
-// Suppose that broker 2 answers Metadata, but the request that would reveal its default times out. The second result,
-// notSeen, then describes the timeout. If broker 2 were down or had denied access, notSeen would stay empty.
+// notSeen describes the failure, such as a timeout, if a broker answers Metadata but not the request for its default
+// min.insync.replicas. It stays empty if a broker seems to be down, or denies access.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		// Send a small request first, to tell a broker that is down from one that only fails to return configs.
@@ -132,9 +132,9 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// Two signs suggest that the broker is down. One is an earlier timeout in this call (isSlow). The other is failing
-		// before the request for configs, which leaves d.notSeen empty. Record that this broker's default is unknown, and let
-		// package verdict decide whether that matters (see [Facts.Unread]).
+		// The broker is probably down if even the Metadata request failed, or if it already timed out earlier in this call.
+		// Record its default min.insync.replicas as unknown, and let package verdict decide whether that matters (see
+		// [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

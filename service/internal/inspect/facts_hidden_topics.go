@@ -14,7 +14,7 @@ import (
 // Visibility says whether ACLs hide any of a broker's topics from coordsvc. Metadata omits such topics without an error.
 // The zero value means that no topic is hidden.
 type Visibility struct {
-	// Hidden holds the names of the hidden topics. A response of coordsvc must not reveal them, except for the names of
+	// Hidden holds the names of the hidden topics. coordsvc must not reveal these names to its callers. The exception is
 	// Kafka's own topics, such as __remote_log_metadata.
 	Hidden []string
 	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
@@ -53,9 +53,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guessFromRandomTopic guesses whether coordsvc sees all topics, when the search for hidden topics is incomplete. In
-// practice, only a wildcard permission covers a random topic name. So permission to describe such a name suggests that
-// coordsvc sees all topics (see [Visibility.Likely]). The arguments are the outcome of testing one random name.
+// guessFromRandomTopic guesses whether coordsvc sees all topics, when the search for hidden topics is incomplete. The
+// arguments are the result of trying to describe a randomly named topic. In practice, only a wildcard ACL matches a random
+// name. So if coordsvc may describe that topic, it probably sees all topics (see [Visibility.Likely]).
 func (v Visibility) guessFromRandomTopic(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

@@ -44,9 +44,8 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
-		// The result lists the topics on disk that are missing from Metadata, but it may be based on another call's older
-		// Metadata. A topic that an ACL has hidden since then would not be in the list. So ask the broker again unless that
-		// Metadata is at least as recent as ours.
+		// This result may have been computed for another call. It omits the topics in that call's Metadata snapshot, although
+		// an ACL may have hidden one of them since. So accept it only if that snapshot is at least as new as ours.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}
@@ -93,12 +92,13 @@ func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 		}
 	}
 
-	// Drop each directory's list of topics now. The memory limit counts this response only while it is being decoded, so
-	// keeping the lists would use memory that isn't accounted for.
+	// Zero the directories now, to free their lists of topics. The memory limit counts this response only while it is being
+	// decoded, so keeping the lists would use memory that isn't accounted for.
 	clear(r.Dirs)
 
 	return err
 }
 
-// Transient is a marker method. It tells package reads to count this response's memory only during decoding.
+// Transient marks the response as one whose data is dropped right after decoding. The reads package then counts it toward
+// the memory limit only until it is decoded.
 func (*logDirs) Transient() {}

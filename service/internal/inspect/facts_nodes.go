@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Controllers returns the nodes that seem to be only controllers: the quorum's voters and observers that are not also
-// brokers.
+// Controllers returns the nodes that seem to be dedicated controllers. These are the quorum's voters and observers, except
+// for any that are brokers.
 func (f *Facts) Controllers() []int32 {
 	return partitions.NodesOf(f.Quorum.Voters, f.Quorum.observers).Without(f.fenced).Where(func(node int32) bool { return !f.IsBroker(node) })
 }
@@ -34,8 +34,8 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether an absent broker might rejoin the cluster. Suppose that Metadata lists only broker 1, but
-// broker 2 still has replicas. The result is then true, and ok-to-stop advises waiting for another broker.
+// MayReturn reports whether a broker that Metadata doesn't list might rejoin the cluster, for example because it still has
+// replicas. If the operator wants to stop the last running broker, ok-to-stop can then advise waiting for the absent one.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 

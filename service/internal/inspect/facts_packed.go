@@ -16,8 +16,8 @@ type packedTopic struct {
 }
 
 // These constants are the positions of the fields in a partition's header. A partition has three lists: its replicas, its
-// in-sync replicas and its offline replicas. The header stores only the index in packedTopic.data at which each list
-// starts. A list ends where the next list starts.
+// in-sync replicas and its offline replicas. For each list, the header stores the index in packedTopic.data at which the
+// list starts. No length is needed, because a list ends where the next list starts.
 const (
 	packedIndex = iota
 	packedLeader

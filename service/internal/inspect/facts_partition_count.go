@@ -11,9 +11,9 @@ import (
 )
 
 // This file detects that an internal topic has gained partitions since the brokers started. A broker reads the partition
-// count only at startup. After a restart, it would look for a key's offsets or transaction state in the wrong partition.
-// Kafka doesn't report which count a broker uses, so coordsvc infers that from FindCoordinator responses (see
-// [resizeCheck]).
+// count only at startup, and uses it to hash each key to a partition. After a restart it would use the new count, so it
+// would look for a key's offsets or transaction state in a different partition from the one that holds them. Kafka doesn't
+// report which count a broker uses, so coordsvc infers that from FindCoordinator responses (see [resizeCheck]).
 
 // A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
 // a broker would make it hash the topic's keys to other partitions.
@@ -31,9 +31,9 @@ func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
 
-// resizeCheckKeys is how many made-up keys we look up at each broker to detect a changed partition count.
-// Suppose that the change moves a quarter of all keys to another coordinator. The chance that none of our
-// keys has moved is then 1 in 10,000.
+// resizeCheckKeys is how many made-up keys we look up at each broker to detect a changed partition count. We notice the
+// change if at least one of these keys moves to another coordinator. If a quarter of all keys move, the chance of missing
+// the change is 1 in 10,000.
 const resizeCheckKeys = 32
 
 // checkResizes checks each existing internal topic for a changed partition count.
@@ -126,13 +126,14 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 	return s
 }
 
-// onlyForBrokers is the reason to show when coordsvc can't run a check because it lacks CLUSTER_ACTION. That permission is
-// meant for brokers, which need it to replicate data. With it, coordsvc could read every record. So the text doesn't ask
-// the user to grant it.
+// onlyForBrokers is the reason to show when coordsvc can't run a check because it lacks CLUSTER_ACTION. The text doesn't
+// ask the user to grant that permission, because it would let coordsvc read every record. CLUSTER_ACTION is meant for
+// brokers, which use it to replicate data.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a function that asks one broker for the coordinators of all keys in s.keys. These keys are made up, so
-// ACLs may deny them. The flag *allowed says whether ACLs seem to allow such keys.
+// ACLs may deny them. The function sets the flag "allowed" if Kafka permits the lookup. As long as the flag is false, the
+// function tests a single key before it sends them all.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
@@ -207,8 +208,8 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 }
 
 // confirm repeats a lookup that returned unexpected coordinators, because a leader election can look like a changed
-// partition count. It reads the leaders before and after the lookup, on the same connection, and returns the latest ones
-// in Topic. It sets Changed only if some key's coordinator matches neither the earlier nor the later leader.
+// partition count. It reads the leaders before and after the lookup, on the same connection. Resize.Topic holds the latest
+// leaders. Resize.Changed is true only if some key's coordinator matches neither the earlier nor the later leader.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

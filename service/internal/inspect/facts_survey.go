@@ -17,10 +17,11 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps names internal topics whose coordinators can't be tested, for example because a permission is missing. If a
-	// topic's keys were counted, such a gap may be in Count.Gaps instead. A silent share coordinator also causes a gap,
-	// because even a healthy one can be silent. For other coordinators, silence causes no gap here, and is recorded in the
-	// topic's Responses.
+	// Gaps names the internal topics whose coordinators could not be tested, for example because a permission is missing. If a
+	// topic's keys were counted, its gap may be in Count.Gaps instead.
+	//
+	// Silence from a share coordinator also causes a gap, because even a healthy one can be too slow to respond. Silence
+	// from a group or transaction coordinator causes no gap in this field. It is recorded in the topic's Responses instead.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -96,8 +97,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 }
 
 // askLeaders asks the leaders of an internal topic, in parallel, whether they act as coordinators, and records the
-// outcomes in topic.Responses. It skips the brokers in "except". If something rules out this check, such as a missing
-// permission, askLeaders returns that cause.
+// outcomes in topic.Responses. It skips the brokers in "except". If the check isn't possible, for example because of a
+// missing permission, askLeaders returns the cause.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -125,8 +126,8 @@ func (s *Survey) addLoading(topic *Topic) {
 func (s *Survey) discardProbeResults(topic *Topic) {
 	clear(topic.Responses)
 
-	// After the partition count changes, a transaction coordinator may keep claiming to be loading. The loop below removes
-	// these false alarms from s.Loading. Other kinds of coordinators need no more cleanup.
+	// After the partition count changes, a transaction coordinator may wrongly keep reporting that it is loading. The loop
+	// below removes these false alarms from s.Loading. For other kinds of coordinators, clearing topic.Responses is enough.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}
@@ -153,7 +154,7 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 }
 
 // unusedGroups is a ListGroups response whose list of groups is ignored, because only the error code matters. The list can
-// be large, since a broker before ListGroups v4 returns all of its groups.
+// be large: before v4, the request can't filter by state, so the broker returns all of its groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
 // Transient tells the memory accounting in package reads that this response is dropped right after decoding.

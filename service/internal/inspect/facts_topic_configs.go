@@ -123,8 +123,8 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// In a ZooKeeper cluster, the number of topics per DescribeConfigs request adapts to the broker's speed (see nextSize).
-	// firstFromZooKeeper is the starting number, and also the minimum.
+	// In a ZooKeeper cluster, the size of a DescribeConfigs request adapts to the broker's speed (see nextSize). The first
+	// request asks for firstFromZooKeeper topics, and the size never adapts to less than that.
 	firstFromZooKeeper = 100
 	// zooKeeperHold is roughly how long one request may occupy a broker thread.
 	zooKeeperHold = 300 * time.Millisecond
@@ -209,17 +209,17 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 }
 
 // nextSize returns how many topics to put in the next DescribeConfigs request, given the size and duration of the last
-// one. A request ties up a broker thread, so nextSize aims for one that takes about zooKeeperHold.
+// request. A request ties up a broker thread, so the size is chosen to keep that time to about zooKeeperHold.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted checks whether the topics marked as deleted are really gone, and updates the map. Suppose that broker 1
-// listed "orders" in the [snapshot], but broker 2 called it an "unknown topic" later. Perhaps broker 2 just hasn't heard
-// of the topic yet. So confirmDeleted asks broker 1 for the configs. The topic counts as deleted only if broker 1 answers
-// "unknown topic" too.
+// confirmDeleted checks whether the topics that the map read marks as deleted are really gone, and updates their entries.
+// A broker that answers "unknown topic" may just not have heard of the topic yet. So confirmDeleted requests the configs
+// again, from the broker that listed the topic in the [snapshot]. The topic counts as deleted only if that broker gives
+// the same answer.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

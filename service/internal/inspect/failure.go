@@ -72,7 +72,7 @@ func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) 
 //
 //   - the Kafka version doesn't support the request,
 //   - the response exceeds the memory limit, or
-//   - the pool is holding back such requests until a broker answers an earlier one.
+//   - this request or an earlier one may be stuck inside a broker (see [pool.OverdueError]).
 func isFinal(err error) bool {
 	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
 	return unsupported || errors.As(err, new(*reads.MemoryError)) || errors.As(err, new(*pool.OverdueError))

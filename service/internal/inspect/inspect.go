@@ -35,10 +35,11 @@
 //     answers. Use askNode for one broker, and [each] for many brokers.
 //  4. Send the request from [Inspector.Complete]. The command ok-to-stop calls Complete with the brokers that would
 //     stop. The commands is-whole and partitions call it with all running brokers.
-//  5. Start the request with survey.Go, so that it runs in parallel with Complete's other requests. Pass on the
-//     context, which carries the call's deadline and counts the response against the memory limit.
+//  5. Start the request with survey.Go (survey is a WaitGroup in Complete), so that it runs in parallel with Complete's
+//     other requests. Pass on the context, which carries the call's deadline and counts the response against the memory
+//     limit.
 //  6. Store the result in [Facts].
-//  7. Decide what a failed request means. Take the first choice that fits, or else go on to step 8.
+//  7. Decide what a failed request means. Use the first of these three cases that fits. If none fits, go on to step 8.
 //     If nobody needs to know, discard the failure with [orZero].
 //     If the verdict can do without the fact, store the failure in a field whose name ends in NotSeen.
 //     If every broker gets the request, pass each failure to [View.noteUnread]. Package verdict then decides whether
@@ -90,7 +91,8 @@ type Inspector struct {
 // New returns an Inspector. The caller still owns the cluster, and must close it.
 func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, reads.Unlimited()) }
 
-// NewWithin is like New, but has a memory limit, m. Kafka responses that concurrent calls share count toward that limit.
+// NewWithin is like New, but has a memory limit, m. The limit covers the Kafka responses that are shared between
+// concurrent calls.
 func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 	return &Inspector{
 		cluster:   cluster,

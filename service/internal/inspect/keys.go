@@ -33,9 +33,9 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether the broker failed to return its whole list. For example, it timed out, is still loading, or
-// is too old to list keys. Two other values of k.Incomplete don't count as such a failure. One is a missing ACL. The other
-// is an empty list from a broker that may still be starting.
+// isCutShort reports whether the broker failed to return its whole list, for example because it timed out, is still
+// loading, or is too old to list keys. Two causes in k.Incomplete don't count as such a failure: a missing ACL, and
+// mayBeStarting (the list is empty, and the broker may still be starting).
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -127,9 +127,12 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing records in k.Incomplete why the broker's list may lack keys. It returns true if there is a problem that
-// asking this broker again wouldn't solve. The result is false if all is well, or while a partition is still loading. Call
-// [Inspector.askLeader] first, and pass the [Cause] that it returns as "why".
+// checkServing records in k.Incomplete why broker k.Node may have left keys out of k.List, or clears that field if the
+// list seems complete. Call [Inspector.askLeader] first, and pass the [Cause] that it returns as "why". listSaysLoading is
+// true if the broker said that it was still loading when it listed its keys.
+//
+// The result "final" is true if there is a problem, and a retry at this broker wouldn't help. It is false if all is well,
+// or if a retry may help, for example while a partition is still loading.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.partitionsWithResponse(k.Node, partitions.HasLeft)
 	refused := topic.partitionsWithResponse(k.Node, partitions.Refuses)

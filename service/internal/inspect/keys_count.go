@@ -39,9 +39,9 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
-// count counts the keys, such as groups, that each of the view's internal topics stores. For each topic, it asks the
-// brokers that leaders(topic) returns. It handles the topics in parallel, so that an unresponsive broker does not use up
-// the time for the other topics.
+// count finds out how many keys, such as groups, are stored in each internal topic of the view. For each topic, it asks
+// the brokers that leaders(topic) returns. It handles the topics in parallel, so that an unresponsive broker does not use
+// up the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
@@ -65,14 +65,14 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// i.Keys has just tested the brokers in "nodes" by asking about keys that no client uses. servesMadeUpKey reports
-	// whether a broker answered for one such key without an error. Call it only for those brokers, to avoid a data race.
-	// Other goroutines may still be writing the other brokers' responses.
+	// servesMadeUpKey reports whether a broker accepted one of the made-up keys that i.Keys has just sent to test it. Call
+	// it only for the brokers that were passed to i.Keys. Other goroutines may still be writing the responses of the other
+	// brokers, so reading those would be a data race.
 	servesMadeUpKey := func(node int32) bool { return topic.partitionsWithResponse(node, partitions.Serves) != nil }
 
-	// ACLs can hide keys from the count, and HiddenKeys checks for that. For transactional ids, we may already know the
-	// answer. Only a wildcard ACL is likely to cover an id that we made up. So if a broker has accepted such an id, assume
-	// that all ids are visible.
+	// ACLs can hide keys from the count, and HiddenKeys checks for that. Skip the check for transactional ids
+	// if a broker has authorized a request about an id that coordsvc made up. That suggests a wildcard ACL, so
+	// assume that all ids are visible.
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
@@ -100,13 +100,13 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// Suppose that broker 1 lists a key, but our Metadata says that broker 2 leads the key's partition. That can happen
-		// while leaders are moving. We leave such a key out of the partition's total. Count these keys in "elsewhere", so that
-		// we can tell the user.
+		// "elsewhere" counts the keys that this broker lists although our Metadata says that another broker leads their
+		// partition. That can happen while leaders are moving. We leave such keys out of the partitions' totals, so we need to
+		// tell the user about them.
 		elsewhere := 0
 		for i := range of.List {
-			// If this broker leads the key's partition, count the key. If nobody does, skip the key, because [Topic.Leaderless]
-			// reports that partition.
+			// Count the key if this broker leads its partition. Otherwise count it as "elsewhere", unless the partition has no
+			// leader, which [Topic.Leaderless] already reports.
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
 			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless {
@@ -131,14 +131,14 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] that names the partitions without a leader. Kafka can't list the keys of such partitions, so
-// the user needs a warning. Only partitions for which "chosen" returns true are considered. The result is nil for a key
-// type that is not [Listable].
+// Leaderless returns one [Gap] that names the partitions without a leader, or nil if there are none. Kafka can't list the
+// keys of such partitions, so the user needs a warning. Only partitions for which "chosen" returns true are considered.
+// The result is also nil for a key type that is not [Listable].
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
-		// Collect the leaderless partitions, whether or not any broker is down. When a broker starts, it takes a moment to
-		// become the leader of its partitions. Until then, they may have no leader.
+		// Collect the leaderless partitions even if no broker is down. A broker that has just started takes a moment to become
+		// the leader of its partitions, so they can lack a leader while all brokers are up.
 		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
 			indexes = append(indexes, p.Index)
 			disks = insertAll(disks, p.OnFailedDisk)
@@ -166,8 +166,9 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// One permission on CLUSTER reveals all groups, but Kafka has no equivalent for transactional ids. So ask about a
-	// made-up id. If the ACLs allow access to that id, assume that they allow access to every id.
+	// Find out whether coordsvc may see every transactional id. For groups, one permission on CLUSTER settles that, but
+	// Kafka has no such permission for transactional ids. So ask about a made-up id, which no ACL is likely to name. If the
+	// ACLs allow access to that id, assume that they allow access to every id.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		// Any broker will do, because a broker checks the ACLs even for an id that it doesn't coordinate.
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})

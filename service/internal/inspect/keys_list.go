@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ListKeys lists the groups or transactional ids of a cluster. The two slices filter the keys by coordinator (brokers)
-// and by partition (indexes). Both must be sorted, and an empty slice selects all.
+// ListKeys lists the groups or transactional ids of a cluster. The argument brokers filters the keys by coordinator, and
+// indexes filters them by partition. Both slices must be sorted, and an empty slice selects all.
 //
 // It returns a [*WrongBrokersError] for a broker that is not running, and a [*WrongPartitionError] for an unknown
 // partition. If the internal topic is missing, it returns a [*CannotCreateError] or [ErrNoTopic].

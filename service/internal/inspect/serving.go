@@ -27,8 +27,8 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders maps each running follower that has fallen out of an ISR to the leaders that it lags behind.
-// It covers only this topic.
+// LostLeaders finds the followers that are running, but have fallen out of the ISR of one of this topic's partitions. It
+// maps each such follower to the leaders of those partitions, which are the brokers that it has failed to keep up with.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -43,8 +43,8 @@ func (t *Topic) addLostLeaders(lost partitions.LostLeaders) {
 	}
 }
 
-// partitionsWithResponse returns the indexes of the node's partitions for which t.Responses holds r. It considers only
-// the partitions that the node leads.
+// partitionsWithResponse returns the indexes of the partitions that the node leads, and whose entry in
+// t.Responses equals r.
 func (t *Topic) partitionsWithResponse(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {
 		if p := &t.Partitions[n]; p.Leader == node && t.Responses.Of(p.Index) == r {
@@ -110,8 +110,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker rejects a partition, askLeader may retry for up to refusalTimeout. The Cause is set if there was no usable
-// answer.
+// the broker says that it doesn't serve a partition, askLeader may retry for up to refusalTimeout. If there was no usable
+// answer, the result "why" gives the reason.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, didRetry bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -209,9 +209,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A share coordinator responds only after its pending writes commit, and commits hang while an in-sync
-		// follower is down. Silence is then to be expected. If no follower seems to have failed, tell the user
-		// that the broker could not be checked.
+		// A share coordinator responds only after its pending writes commit, and commits hang while an in-sync follower is
+		// down. So a failed follower explains a missing response. If no follower seems to have failed, the missing response is
+		// unexplained, so tell the user that the broker could not be checked.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -252,17 +252,18 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps a newly created share state topic from looking broken. A broker needs some seconds to create its
-// partitions, and can't serve them until then. If that seems to be happening, allowForCreation marks the partitions as
-// [partitions.CannotTell] and returns an explanation for the user.
+// allowForCreation keeps a newly created share state topic from looking broken. A broker needs some seconds to create the
+// topic's partitions, and can't serve them until then. If node still seems to be creating them, allowForCreation marks its
+// unserved partitions as [partitions.CannotTell] and returns an explanation for the user.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
 	unserved := slices.Concat(t.partitionsWithResponse(node, partitions.Refuses), t.partitionsWithResponse(node, partitions.Loads))
 
-	// A partition that still has its first leader had no old data to load. If it is unserved, it is probably still being
-	// created. After a leader change, loading may really have failed.
+	// A partition's first leader starts with an empty log, so it has no old data that could fail to load. If that leader
+	// doesn't serve the partition, the partition is probably still being created. A later leader does load old data, and may
+	// really have failed.
 	leaderHasChanged := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, leaderHasChanged) {
 		return Cause{}
@@ -272,8 +273,8 @@ func (t *Topic) allowForCreation(node int32) Cause {
 }
 
 // probeIfAllowed asks the broker whether it serves the keys, and returns Kafka's error codes. Kafka logs every key that
-// ACLs deny. So if coordsvc's permission for groups or transactional ids is in doubt, it tries a single key first, and
-// stops if that key is denied.
+// ACLs deny, and a long list could flood that log. So until coordsvc is known to have permission for groups or
+// transactional ids, probeIfAllowed tries a single key first. It stops if that key is denied.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -301,9 +302,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out whether a broker has stopped leading the partitions in indexes. Suppose that we test broker 2
-// with a key that hashes to partition 7. Broker 2 refuses the key, and names another coordinator. Perhaps it no longer
-// leads partition 7. Or perhaps the topic has grown, and broker 2 still hashes with the old partition count.
+// checkLeadership finds out whether a broker has stopped leading the partitions in indexes. Call it after the broker has
+// refused a test key for each of them, and has named another coordinator. That alone is no proof: a broker with an
+// outdated partition count hashes the key to a different partition, and then gives the same answers.
 //
 // checkLeadership requests Metadata from that same broker. Each partition that the broker no longer leads is marked as
 // [partitions.HasLeft] in t.Responses.
@@ -319,9 +320,9 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 		return err
 	}
 
-	// We chose each made-up key so that it hashes to one of the broker's partitions. But if partitions were added, the
-	// broker may still use the old count (see facts_partition_count.go). It then hashes the key to another partition, and
-	// refuses it. So if the broker still leads the partition that we meant, treat that partition as never asked about.
+	// Each made-up key was meant to hash to one of the broker's partitions. But if partitions were added, the broker may
+	// still use the old count (see facts_partition_count.go), hash the key to another partition, and refuse it. Such a
+	// refusal says nothing about the intended partition. So if the broker still leads that partition, mark it as not asked.
 	stillLed := slices.DeleteFunc(own.partitionsWithResponse(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -355,8 +356,8 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns the keys with which to ask a leader about the given partitions. For each partition number, it looks
-// for a key that hashes to that partition and that no real client uses. The numbers must be sorted.
+// madeUpKeys returns one key, such as a group ID, for each partition number in indexes, which must be sorted. It looks for
+// a key that hashes to the partition and that no real client uses. A request for that key tests the partition's leader.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 
@@ -370,23 +371,24 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 			missing--
 		}
 	}
-	// A placeholder can remain if Metadata omitted partitions. With only partitions 0, 1 and 5 listed, t.Size is 3. Hashing
-	// then yields 0, 1 or 2, but never 5.
+	// A partition keeps the placeholder if no key hashes to it, which can happen if Metadata omitted
+	// partitions. Suppose that Metadata lists only partitions 0, 1 and 5. t.Size counts them and returns 3, so
+	// keys hash to 0, 1 or 2, but never to 5.
 	return keys
 }
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key consists of a group and a partition that the group reads. Kafka logs an error if that partition doesn't
-// exist. The internal topic t is known to exist, so the made-up group pretends to read it.
+// A share key names a group and a topic partition. Kafka logs an error if it is asked about a partition that doesn't
+// exist. So a made-up share key names a partition of the internal topic t itself, which is known to exist.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return scatteredKey(uint32(n))
 	}
 	size := len(t.Partitions)
 
-	// Each made-up share group costs one request, so use every partition of t before starting another group. With 50
-	// partitions, keys 0 to 49 are in group 0, and keys 50 to 99 are in group 1.
+	// Each made-up group costs one request, so use as few groups as possible: go through all partitions of t before moving
+	// on to the next group. With 50 partitions, keys 0 to 49 use group 0, and keys 50 to 99 use group 1.
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 

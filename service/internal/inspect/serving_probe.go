@@ -26,15 +26,15 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// A share coordinator responds only after its pending writes have committed. A failed follower blocks those commits, so
-	// a long wait would be wasted. But a broker that doesn't serve the partition returns an error at once. Wait just long
-	// enough to receive such an error.
+	// If a follower has failed, wait just long enough to receive an error, which a broker that doesn't serve the partition
+	// returns at once. Waiting longer is useless even if the broker serves it: a share coordinator responds only after its
+	// pending writes have committed, and the failed follower blocks those commits.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
 
-	// Wait for a third of the call's remaining time, so that other requests get the rest. Wait longer if that is too short
-	// for the network's latency.
+	// Use a third of the call's remaining time as the timeout, so that other requests get the rest. Allow more time if that
+	// is too short for the network's latency.
 	deadline, _ := ctx.Deadline()
 	return max(enough*3/2, time.Until(deadline)/3)
 }
@@ -67,7 +67,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 		req.Partitions = append(req.Partitions, shares[n].Partition)
 	}
 
-	// Giving up early is safe. The coordinator may be waiting for its writes to commit, but that ties up no broker thread.
+	// It is safe to abandon these requests on a timeout, because they leave no broker thread blocked. A slow coordinator may
+	// be waiting for its writes to commit, but it uses no thread for that wait.
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 

@@ -14,25 +14,25 @@ import (
 // threads. So until the topic is known to exist, a call first looks up a single "trial key" to see whether lookups hang.
 // The pool sends only one trial lookup at a time.
 
-// trialKeyTimeout is how long a trial lookup may take before CheckCreation suspects that lookups hang (see
-// [Inspector.lookUpTrialKey]).
+// trialKeyTimeout is how long CheckCreation waits for a trial lookup (see [Inspector.lookUpTrialKey]). If the lookup takes
+// longer, CheckCreation suspects that all lookups hang.
 const trialKeyTimeout = 500 * time.Millisecond
 
-// MayCreateTopic reports whether a lookup might make a broker create the internal topic for key type t in ZooKeeper. If
+// MayCreateTopic reports whether a lookup of key type t might make a ZooKeeper-based broker create the internal topic. If
 // so, call [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 	known := i.learned()
 	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
 }
 
-// CheckCreation returns an error if it is unsafe to look up the keys now. A lookup can make a broker create the internal
-// topic, which blocks a request handler thread for as long as ZooKeeper is down. CheckCreation ignores all other problems,
-// because the lookup will report them.
+// CheckCreation returns an error if it is unsafe to look up the keys now, because the internal topic may be missing while
+// ZooKeeper is down. A lookup would then make a broker try to create the topic, and that attempt blocks a request handler
+// thread until ZooKeeper is back. CheckCreation ignores all other problems, because the lookup will report them.
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
 		// Lookups can hang if the broker must first create the internal topic. Try one lookup: if it doesn't hang, the others
-		// won't either. Checking in Metadata that the topic exists would also work, but can cost megabytes.
+		// won't either. Metadata would also show whether the topic exists, but its response can be megabytes long.
 		harmless, err := i.lookUpTrialKey(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
@@ -57,9 +57,10 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup checks whether the pool may resume requests that need ZooKeeper. Suppose that broker 2 never answered a
-// FindCoordinator request. The pool has paused those requests, in case broker 2 is stuck creating the internal topic in
-// ZooKeeper. If broker 2 now lists the topic, its response was probably just lost. checkLostLookup then ends the pause.
+// checkLostLookup checks whether the pool may resume requests that need ZooKeeper. Suppose that broker 2
+// never answered a FindCoordinator request. It may be stuck creating the internal topic in ZooKeeper, so the
+// pool has paused all requests that need ZooKeeper. If broker 2 now lists the topic, its response was
+// probably just lost. checkLostLookup then ends the pause.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -80,9 +81,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether lookups hang. Suppose that the internal topic is missing and ZooKeeper is down. A lookup
-// then hangs while the broker tries to create the topic. So if [Inspector.MayCreateTopic] is true, lookUpTrialKey tries
-// keys[0] first. If ACLs deny that key, it tries all keys.
+// lookUpTrialKey looks up one of the keys, to test whether lookups hang. They do if the internal topic is missing and
+// ZooKeeper is down, because the broker then tries to create the topic. The test is skipped on KRaft, and if
+// [Inspector.MayCreateTopic] is false.
 //
 // A true result means that there is no sign that lookups hang, so the caller may look up all its keys. The error matters
 // only with a false result, and gives the reason. lookUpTrialKey uses at most half of the time that is left in ctx.

@@ -29,9 +29,9 @@ type Absence struct {
 	Denied map[string]kafkawire.ErrorCode
 }
 
-// TopicAbsent checks whether the internal topic for keys of type t exists, without creating it. It returns nil if the
-// topic is known to exist. It returns an Absence if the topic is missing, or if coordsvc can't tell. The error wraps
-// [kafkawire.ErrKeyType] if the brokers do not support the key type.
+// TopicAbsent checks whether the internal topic for keys of type t exists, without creating it. It returns nil, nil if the
+// topic is known to exist. It returns an Absence if the topic is missing, or if the brokers' answers leave that open. If
+// the brokers do not support the key type, it returns an error that wraps [kafkawire.ErrKeyType].
 //
 // Once TopicAbsent has found the topic, it remembers that (see [Inspector.learned]), so later calls normally send no
 // request. This matters most with old brokers, where the check needs Metadata for all topics, which can be megabytes long.
@@ -149,9 +149,9 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing applies the results of checkMissing. Suppose that Metadata lacks __transaction_state, so its state is
-// [Missing]. If a broker coordinates transactions anyway, the topic exists, and becomes [Unlisted]. If our requests
-// failed, we can't tell whether it exists, so it becomes [Hidden].
+// correctMissing uses the results of checkMissing to correct the state of [Missing] topics, which Metadata doesn't list.
+// If a broker coordinates a topic's keys anyway, the topic must exist, and becomes [Unlisted]. If our requests failed, we
+// can't tell whether the topic exists, and it becomes [Hidden].
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -188,7 +188,8 @@ type keySearch struct {
 const probesPerRound = 100
 
 // anyServes looks for proof that an internal topic exists. A broker can't be a coordinator without the topic, so anyServes
-// asks the nodes whether they coordinate any of the keys. It also asks them to list their groups or transactions.
+// asks the nodes whether they coordinate any of the keys. If that yields no proof, it asks them to list their groups or
+// transactions.
 //
 // One broker's response can be enough to decide whether the topic exists. As soon as that question is decided, anyServes
 // calls onConclusive. The caller can then stop waiting for the slower brokers.
@@ -213,8 +214,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			err = nil
 		}
 
-		// Only a key's coordinator serves the key, so one broker's refusal doesn't show that the topic is missing. Refusals
-		// are conclusive only after every broker that coordsvc can ask has answered.
+		// A single "not the coordinator" answer doesn't show that the topic is missing, because another broker may coordinate
+		// the key. Such answers are conclusive only after every broker that coordsvc can ask has answered.
 		if err == nil && int(probed.Add(1)) == len(nodes) {
 			onConclusive()
 		}
@@ -228,9 +229,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 
-		// Tell the caller as soon as we have an answer, so that it can stop waiting for slower brokers. If a broker
-		// coordinates a key, the topic exists. We also settle for one broker's empty list, or its refusal to list keys. That
-		// is no proof, but we then assume that the topic is missing.
+		// Tell the caller as soon as we have a likely answer, so that it can stop waiting for slower brokers. The topic exists
+		// if a broker coordinates any key. If no such key has been found, we assume that the topic is missing once one broker
+		// lists no keys or refuses to list its keys, although that is no proof.
 		if anyKeyServed.Load() || listIsFinal.Load() {
 			onConclusive()
 		}
@@ -246,9 +247,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a [request] that asks one broker whether it coordinates any of the keys. If so, the request stores
-// true in *anyKeyServed and stops early. The request's result holds the error code of each key for which access was
-// denied.
+// probeUntil returns a [request] that asks one broker whether it coordinates any of the keys, and sets
+// *anyKeyServed if so. The request stops early once that flag is set. Its result holds the error code of
+// each key for which access was denied.
 func probeUntil(t kafkawire.KeyType, keys []string, anyKeyServed *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

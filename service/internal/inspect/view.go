@@ -127,9 +127,9 @@ const (
 	Unlisted
 )
 
-// bareView builds a [View] from the Metadata of one broker, without checking the other brokers or the quorum. It reads no
-// topic configs, so its requests never wait for ZooKeeper. An old broker may get an extra request (see
-// [View.checkAuthorizer]).
+// bareView builds a [View] from the Metadata of one broker, without checking the other brokers or the quorum. It skips the
+// topic configs, which a broker may have to fetch from ZooKeeper, so its requests never wait for ZooKeeper. It may also
+// ask an old broker whether the cluster uses ACLs (see [View.checkAuthorizer]).
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -151,7 +151,8 @@ func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType)
 	return view, view.checkAuthorizer(ctx, lease)
 }
 
-// Partitions returns the coordinator partitions for a key type, or nil if coordsvc cannot see them.
+// Partitions returns the partitions of a key type's internal topic, such as __consumer_offsets for groups. It returns nil
+// if coordsvc cannot see them.
 func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
 	return askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
 		topic, err := readTopic(ctx, lease, t)
@@ -257,8 +258,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	// Before Metadata v10, a topic that doesn't exist looks the same as one that ACLs hide.
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
 
-	// Skip DescribeAcls on Redpanda. Also skip it if Metadata shows coordsvc's permissions (v8 and later), and leaves no
-	// topic's existence in doubt.
+	// DescribeAcls helps to find out what coordsvc may see, which Metadata shows from v8 on. It also helps to
+	// tell a hidden topic from a missing one, which Metadata does from v10 on. Skip DescribeAcls if neither is
+	// in doubt, and always on Redpanda.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
@@ -306,9 +308,9 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 }
 
 // noteConfigsFailure decides whether the call can go on after a request for topic configs has failed. If so, it records
-// the cause in the view and returns nil. Otherwise it returns err. The call goes on if the request timed out and ZooKeeper
-// is the likely cause, or if one of the following is true.
+// the cause in the view and returns nil. Otherwise it returns err. The call goes on in these cases:
 //
+//   - The request timed out, and ZooKeeper is the likely cause.
 //   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
 //   - The connection was closed, perhaps by a proxy that blocks this API.
 func (view *View) noteConfigsFailure(err error) error {
@@ -344,9 +346,9 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. A [Watch] polls
-// repeatedly, so it marks topics whose configs Kafka has recently withheld. Those topics are skipped, because Kafka logs
-// each denial.
+// topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. It skips topics
+// whose configs Kafka has recently denied to a [Watch] (settingsDenied). Kafka logs each denial, so asking again at every
+// poll would fill the broker's log.
 func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -359,9 +361,8 @@ func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// Suppose that our client allows 10 seconds, and a ZooKeeper outage makes DescribeConfigs hang. [describeInTime] gives up
-// after 5 seconds, which leaves time to report the outage. It takes the deadline from ctx, so pass that client's own
-// context, not one that several calls share.
+// Pass the context of the API call itself, not one that several calls share. [describeInTime] needs the call's deadline,
+// so that it can give up early enough to report a ZooKeeper outage.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()

@@ -43,8 +43,8 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but doesn't give up if the node's address is wrong (see [AddressProblem]). It then
-// sends the request to another broker, so use it only if any broker's response will do.
+// askNodeOrAddress is like askNode, unless the node's address is wrong (see [AddressProblem]). In that case, it asks the
+// broker at that address, or any broker if the address is unreachable. Use it only if any broker's response will do.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -81,12 +81,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified keeps a wrong advertised address from making healthy partitions look broken. Such an address leads
-// to another broker, which answers that it isn't the coordinator. The pool verifies an address by asking the broker there
-// for its id. distrustUnidentified discards "not the coordinator" answers from unverified addresses.
+// distrustUnidentified discards "not the coordinator" answers from addresses that the pool has not verified by asking the
+// broker there for its id. A wrong advertised address leads to another broker, which gives exactly that answer. Trusting
+// it would make healthy partitions look broken.
 //
-// If asking a broker for its id fails, the pool pauses this verification (see [pool.Cluster.IDsPaused]). During the pause,
-// the pool can use a wrong address without noticing. At other times, distrustUnidentified does nothing.
+// It acts only while the pool has paused this verification after a failed request (see [pool.Cluster.IDsPaused]). During
+// the pause, the pool can use a wrong address without noticing.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -94,9 +94,9 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// Suppose that the pool has verified the addresses of brokers 1 and 2, but not 3. Verification evidently works here,
-		// so doubt broker 3's address. On some Kafka-compatible systems, no address can be verified at all. There, doubt it
-		// only if our request about one of broker 3's own partitions was refused.
+		// If the pool has verified some addresses, any unverified address is suspicious. On some Kafka-compatible systems, it
+		// can't verify any. Then a node's address is suspicious only if it answered "not the coordinator" for a partition that
+		// the node leads.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -130,18 +130,18 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 // canCheckAddress reports whether [Inspector.findAddressProblem] can tell us anything new about a broker's address. It
 // returns false if that check can't work, or if the pool has already verified the address.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
-	// The address check assumes that keys are assigned to partitions as in Kafka. We can't assume that for Redpanda, or for
-	// a server that serves keys without showing their internal topic (see [Unlisted]).
+	// The address check needs to compute each key's partition the way that Kafka does. That may be wrong for Redpanda, and
+	// for a server that serves keys without listing their internal topic (see [Unlisted]), which isn't Kafka either.
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 
-	// [Inspector.findAddressProblem] recognizes a broker by the groups or transactions that the broker lists. Kafka has no
-	// request that lists share keys. So the result is false for the share state topic.
+	// To check an address, [Inspector.findAddressProblem] needs the broker's list of groups or transactions. Kafka has no
+	// request that lists share keys, so the share state topic can't be used for the check.
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to the wrong broker. Suppose that broker 2's address returned
-// the given list, but a lookup says that broker 1 coordinates those keys. Brokers list only their own keys, so the address
-// leads to broker 1 (see [pool.Lease.Identify]). The result is nil if the address is right or the check is inconclusive.
+// findAddressProblem checks whether the node's address leads to the wrong broker. list holds the keys that the broker at
+// that address has listed. A broker lists only the keys that it coordinates, so looking up a few of them reveals which
+// broker it is (see [pool.Lease.Identify]). The result is nil if the address is right or the check is inconclusive.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -153,9 +153,9 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Suppose that broker 2's address really leads to broker 1. Listing the keys succeeds, but returns those of broker 1. If
-	// we also ask about broker 2's partitions, broker 1 refuses them, which sets Incomplete.unserved. So check the address
-	// if the list has no known problem, or only that one.
+	// A wrong address can hide behind two results. If broker 2's address leads to broker 1, the list may look
+	// complete but hold broker 1's keys. Or broker 1 may refuse to serve broker 2's partitions
+	// (Incomplete.unserved). Check the address for both.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -168,8 +168,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals checks whether a coordinator's address leads to the wrong broker. That would explain why the given keys
-// were refused, even if the coordinator is healthy. If the address proves wrong, each key's finding becomes Unreachable.
+// checkRefusals handles keys that their coordinator seems to have refused. If the coordinator's address leads to another
+// broker, the refusal came from that broker, and the coordinator may be healthy. Each key's finding then becomes
+// Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -193,9 +194,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists keeps keys from being listed twice. Suppose that the advertised addresses of brokers 1 and 2 both
-// lead to broker 1. We then get the same list twice, so dropDuplicateLists empties one copy and marks it as incomplete.
-// This works even without permission to describe the keys.
+// dropDuplicateLists prevents keys from being listed twice. If the advertised addresses of brokers 1 and 2 both lead to
+// broker 1, we get the same list twice. dropDuplicateLists then empties one copy and marks it as incomplete. It only
+// compares the lists, so it needs no permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List
@@ -203,8 +204,8 @@ func (t *Topic) dropDuplicateLists(all []Keys) {
 			continue
 		}
 
-		// Suppose that brokers 1 and 2 seem to have returned the same keys. The first key hashes to a partition that broker 1
-		// leads. Then the keys are probably broker 1's, so keep its list and discard the copy.
+		// If two brokers seem to have returned the same keys, keep the list of the one that leads the first key's partition,
+		// because the keys are probably its own. Discard the copy.
 		leader := kafkawire.NoNode
 		if p := t.Of(list[0].ID); p != nil {
 			leader = p.Leader

@@ -15,9 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// readView is an optional function that fetches the view. The default is [Inspector.bareView]. Neither runs if the
-	// call's first Metadata response has already provided an up-to-date view. To keep the view fresh, readView must not
-	// reuse a Metadata request sent before notBefore.
+	// readView fetches the view. A nil readView means [Inspector.bareView]. currentView skips this step if the call's first
+	// Metadata response has already provided an up-to-date view. readView may share another call's Metadata request, but
+	// only if that request was sent at notBefore or later, so that the view is fresh.
 	readView func(ctx context.Context, roll *rollCall, notBefore time.Time) (*View, error)
 	// addFacts runs after the view has been read, and adds more facts to it. It runs in parallel with the request for
 	// the quorum, and runs again if currentView has to read the view a second time.
@@ -139,19 +139,18 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the
-// same cluster. Suppose that Metadata lacks __transaction_state. completeForVerdict doesn't ask the brokers
-// whether the topic is really missing. The caller must run [Inspector.Complete], which saves round trips by
-// asking this together with its other questions.
+// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
+// Unlike [Inspector.completeView], it doesn't double-check the internal topics that seem to be missing. The caller must
+// run [Inspector.Complete] afterward. Complete does that check along with its other requests, to save round trips.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes saves a round trip if the view shows that ACLs don't restrict coordsvc. It then lets
-// [Inspector.probeIfAllowed] send all keys at once. By default, probeIfAllowed tries a single key first, because Kafka
-// logs every key that ACLs deny.
+// allowProbes lets [Inspector.probeIfAllowed] probe all keys in one round trip, if the view shows that ACLs don't restrict
+// coordsvc. By default, probeIfAllowed tries a single key first, so as not to flood the broker's log: Kafka logs every key
+// that ACLs deny.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -30,8 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting tells a restart from a failed disk. With ZooKeeper, both can leave a broker in Metadata's broker list
-// with all its replicas offline. findRestarting adds each such broker to view.restarting or view.lostDisks.
+// findRestarting looks at the brokers that Metadata lists although all their replicas are offline. With ZooKeeper, such a
+// broker may be restarting, or may have a failed disk. findRestarting decides which, and adds the broker to
+// view.restarting or view.lostDisks.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -45,9 +46,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	// Blame the disk only if the broker's own Metadata agrees that one of its replicas is offline.
 	confirmed := each(suspects, func(node int32) bool {
-		// Suppose that broker 2 has a failed disk, but doesn't respond. Without its confirmation, we wrongly
-		// assume that it is restarting. The cluster still doesn't look healthy, because the replicas of a
-		// restarting broker count as offline too.
+		// A broker that doesn't respond can't confirm a failed disk, so it is treated as restarting even if its disk has
+		// failed. That mistake can't make the cluster look healthy, because the replicas count as offline in either case.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 
@@ -60,9 +60,9 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 	}
 }
 
-// readOffline returns the brokers that have an offline replica of any topic. With ZooKeeper, Metadata can
-// keep calling a replica offline after its broker has come back. So readOffline ignores a replica that is in
-// the ISR of a partition with a leader.
+// readOffline returns the brokers that have an offline replica of any topic. With ZooKeeper, Metadata can keep calling a
+// replica offline after its broker has come back. A replica in the ISR of a partition with a leader is evidently working,
+// so readOffline doesn't count it as offline.
 func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, error) {
 	m := &members{all: map[int32]kafkawire.MetadataBroker{}}
 	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &eachTopic{visit: m.add})

@@ -106,11 +106,12 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // network, quorumFor adds twice the duration of the call's first Metadata request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It returns nil if it skips
-// the request, which it never does in the mode [quorumAlways].
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. If the broker would probably
+// deny the request, quorumFor returns nil without asking, unless the argument "use" is [quorumAlways].
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// Avoid a request that Kafka would deny. DescribeQuorum needs DESCRIBE on CLUSTER, and SeesAllGroups shows whether
-	// coordsvc is known to have that permission. Skip the request for Redpanda too.
+	// Skip the request if Kafka would probably deny it, or if the cluster is Redpanda. DescribeQuorum needs
+	// DESCRIBE on CLUSTER. The same permission lets a client list all groups, so SeesAllGroups shows whether
+	// coordsvc is known to have it.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -127,12 +128,11 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 // sharedQuorum returns the state of the controller quorum. Concurrent callers share one query to Kafka. To keep the result
 // fresh, sharedQuorum accepts only a query that started after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	// roll.sources lists the up-to-date brokers. Start with the second one, because the call is already reading Metadata
-	// from the first, and another request there would need another connection.
+	// roll.sources lists the brokers whose metadata is up to date. Start with the second one. The RPC is already reading
+	// Metadata from the first, so asking that broker too would need a second connection to it.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last, because only another broker's response can reveal a migration to KRaft.
-	// [Quorum.checkMigration] asks for the reassignments, which the controller lists with or without a migration. Other
-	// brokers list them only by forwarding the request to a quorum.
+	// With ZooKeeper, ask the controller last. [Quorum.checkMigration] relies on a broker forwarding its request to the
+	// KRaft quorum during a migration. The controller would answer that request itself, and so reveal nothing.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -179,10 +179,10 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum catches a controller quorum that we have overlooked. Suppose that, during a migration to KRaft, broker 2
-// supports DescribeQuorum but broker 1 doesn't yet. We asked broker 1, and so skipped the quorum check. Broker 2 shows
-// that a quorum exists, so requireQuorum marks the check as failed. Call it after gathering the other facts, so that the
-// pool has had time to connect.
+// requireQuorum marks the quorum check as failed if it was skipped by mistake. During a migration to KRaft, broker 2 may
+// support DescribeQuorum while broker 1 doesn't yet. A call that asks only broker 1 finds no quorum, and skips the check.
+// But broker 2's support for the API shows that there is a quorum. The pool learns a broker's APIs by connecting to it, so
+// call requireQuorum after gathering the other facts, when the pool has had time to connect.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 
@@ -203,14 +203,13 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, across all API calls.
-// Suppose that a request times out after 5 seconds. Within minSilence of the timeout, another call sends a new request.
-// The quorumWait then counts on from those 5 seconds, instead of starting at zero.
+// A quorumWait measures how long the controller quorum has left coordsvc's requests unanswered, across all API calls. If a
+// request times out and the next one starts within minSilence, the two count as one continuous wait.
 type quorumWait struct {
 	mu       sync.Mutex
 	inFlight int
-	// waitStart is when the wait began, which is after the first request got its connection. lastRequestEnd is when the
-	// last request finished.
+	// waitStart is when the current wait began. A new wait begins when a request gets its connection after a quiet period
+	// (see isIdle), and whenever a request ends in anything but a timeout. lastRequestEnd is when the last request finished.
 	waitStart, lastRequestEnd time.Time
 	refusal                   error // the error of the last response, if it shows that the quorum has no leader
 	refusedAt                 time.Time
@@ -271,11 +270,12 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether w has stopped measuring the controller quorum's silence. The measurement runs while a request is
-// in flight, and briefly after a timeout. The caller holds w.mu.
+// isIdle reports whether coordsvc is no longer waiting for the controller quorum. The wait lasts while a request is in
+// flight, and for minSilence after a request has timed out. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w
-	// stays busy for minSilence after a timeout. After any other result, w.waitStart equals w.lastRequestEnd.
+	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w stays
+	// busy for minSilence after a timeout. Any other result sets w.waitStart to w.lastRequestEnd, and w is then idle as soon
+	// as no request is in flight.
 	return w.inFlight == 0 && (w.waitStart.Equal(w.lastRequestEnd) || time.Since(w.lastRequestEnd) > minSilence)
 }
 

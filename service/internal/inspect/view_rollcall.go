@@ -62,9 +62,8 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Record right away that the cluster uses KRaft, so that concurrent lookups can skip
-		// [Inspector.CheckCreation]. Only ZooKeeper clusters need that check. It costs time, because it waits
-		// for a connection before the lookup waits for its own.
+		// If the cluster uses KRaft, record that right away, so that concurrent lookups can skip [Inspector.CheckCreation].
+		// Only ZooKeeper clusters need that check, and it costs an extra wait for a connection.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -93,8 +92,8 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 // it asks the rest of the cluster too.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
-	// In a healthy cluster, every broker returns the same list as in r.first. A different list or a failed request suggests
-	// a fault. In that case, ask the remaining brokers too.
+	// In a healthy cluster, every broker returns the same broker list as the first response did (r.first). A different list
+	// or a failed request suggests a fault. In that case, ask the remaining brokers too.
 	if !r.isUnanimous() {
 		i.askForLists(ctx, r, r.first.nodes)
 	}
@@ -115,8 +114,8 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	brief, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 	defer cancel()
 
-	// A broker older than Kafka 0.10 would add all topics to its Metadata response. So for such a broker, askForList only
-	// checks that it can connect.
+	// ask gets the broker list from one node, and tries once more if slow DNS made the reply late. Before Kafka 0.10, the
+	// list comes only together with all topics, which is costly. For such a broker, ask only checks that it can connect.
 	ask := func(node int32) rollReply {
 		reply := i.askForList(brief, node)
 		if reply.isLate() && i.awaitDNS(ctx, node) {
@@ -164,9 +163,9 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// The timeout must leave time to connect, because coordsvc has few connections right after startup. To estimate that
-	// time, compare the durations of the call's first request and the last successful dial. Allow slowFactor times the
-	// longer duration, and at least r.minWait.
+	// Right after startup, coordsvc may have no connection to the broker yet, so the timeout must leave time to connect.
+	// Allow slowFactor times as long as this call's first Kafka request took, or as the last successful dial took, whichever
+	// is longer. Allow at least r.minWait.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	// If the call's deadline is near, the timeout may be even shorter than r.minWait.
@@ -191,8 +190,8 @@ func (r *rollCall) isUnanimous() bool {
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 
-	// The view from the first Metadata response may be stale. Keep it only if the broker that sent it is up to date and
-	// still lists the same brokers. Keeping the view saves a request.
+	// Reusing the view from the first Metadata response saves a request, but that view may be stale. Keep it only if the
+	// broker that sent it is up to date (it is in sources), and still lists the same brokers as it did then.
 	r.view = nil
 	for _, node := range sources {
 		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
@@ -200,8 +199,8 @@ func (r *rollCall) chooseSources() {
 		}
 	}
 	rand.Shuffle(len(sources), func(a, b int) { sources[a], sources[b] = sources[b], sources[a] })
-	// Later requests try the sources in order. Rotate the shuffled list so that it ends with r.first.node, which sent the
-	// call's first Metadata response. That broker may still be busy with some other request.
+	// Later requests try the sources in order, so rotate the shuffled list to put r.first.node last. That broker sent the
+	// call's first Metadata response, and may still be busy listing all topics (see [Inspector.beginSnapshot]).
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
@@ -209,8 +208,7 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// The nodes to check all come from r.first.nodes. So only a reply that differs from that list can be
-		// missing one of them.
+		// This is only a shortcut: the nodes come from r.first.nodes, so a reply with the same list has them all.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
