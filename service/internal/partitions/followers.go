@@ -7,9 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// LostLeaders helps to find the broker at fault when followers are out of sync. It maps each running
-// follower to the leaders that it lags behind. For example, if brokers 2 and 3 both lag only behind broker
-// 1, then broker 1 is the likely cause.
+// LostLeaders helps to find the broker at fault when followers are out of sync. It maps each running follower to the
+// leaders of the partitions in which it is out of sync. For example, if brokers 2 and 3 are out of sync only in partitions
+// that broker 1 leads, then broker 1 is the likely cause.
 type LostLeaders map[int32]Nodes
 
 // Add records the running followers that have left the ISR of a partition. The argument "adding" lists the replicas that a

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Health says whether the groups or other keys in a partition of an internal topic work right now. [Partition.Health]
+// Health says whether a partition of an internal topic can serve its keys, such as groups, right now. [Partition.Health]
 // computes it. The values match KeyPartition.health in the API, which documents them.
 type Health string
 
@@ -93,9 +93,9 @@ func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
-// onFailedDisks returns the replicas that are offline although their brokers are running. Suppose that broker 2 restarts
-// and rejoins the ISR. A ZooKeeper cluster may still list its replica as offline. So if the partition has a leader,
-// onFailedDisks trusts the ISR and leaves that replica out.
+// onFailedDisks returns the replicas that are offline although their brokers are running. A replica in the ISR doesn't
+// count if the partition has a leader, because a ZooKeeper cluster may still list a replica as offline after its broker
+// has restarted and rejoined the ISR.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)
@@ -117,8 +117,8 @@ func DiskAdvice(nodes []int32) string {
 		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
 }
 
-// NotServedProblem returns a clause such as "broker 2 is rejecting requests for 3 partitions that it leads". The second
-// argument describes the partitions, and is "3 partitions" in this example.
+// NotServedProblem returns a clause such as "broker 2 is rejecting requests for 3 partitions that it leads". names is the
+// phrase for the partitions, here "3 partitions".
 func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }

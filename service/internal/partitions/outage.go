@@ -9,7 +9,7 @@ import (
 )
 
 // A Remedy is what the operator should do about a broker that is down or not responding. Different failures can look the
-// same to coordsvc, so a remedy must be harmless whichever of them has happened.
+// same to coordsvc, so a remedy must be safe to follow for every failure that fits the symptoms.
 type Remedy int
 
 // These are the remedies. For what each one tells the operator, see remedyTexts. The remedy Start has no entry there,
@@ -28,9 +28,8 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts holds the advice for each remedy, worded for one broker and for several. Suppose that broker 2 is down, and
-// its remedy is StartOrAwait. [Outage.repairs] first writes "Start broker 2" itself. It then adds the text from this
-// table: "If broker 2 is already running" and so on.
+// remedyTexts holds the advice for each remedy, in a singular and a plural form. For stopped brokers, [Outage.repairs]
+// puts a sentence such as "Start broker 2." before this advice.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -74,8 +73,8 @@ type Outage struct {
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 
-	// Suppose that broker 2 doesn't respond, but Kafka still lists it. Its partitions may be stuck waiting for it. So report
-	// it as silent, even if --ignore-broker names it.
+	// Report a silent broker even if --ignore-broker names it. Kafka still lists such a broker although it doesn't respond,
+	// so its partitions may be stuck waiting for it.
 	return Outage{
 		Down:        e.In(BrokerDown).Without(ignored),
 		Silent:      e.In(BrokerSilent),
@@ -90,7 +89,7 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 // that their advice agrees.
 //
 // Restoring the quorum or ZooKeeper comes first, because a broker can't start without it. Restarting an unresponsive
-// broker comes last, because the cluster may be unable to spare that broker while other nodes are down.
+// broker comes last: it may still be doing some work, which the cluster may depend on while other nodes are down.
 func (o Outage) Advice() string {
 	switch {
 	case o.evidence.ZooKeeperDown:
@@ -110,9 +109,8 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] already mentions any stopped controllers and any brokers cut off from the
-// controllers. If so, callers need not mention them again. The text mentions these nodes when an unresponsive broker may
-// need a restart, because they must come back first.
+// CoversAll reports whether [Outage.Advice] already mentions the stopped controllers, and the brokers that are cut off
+// from the controllers. If so, callers need not mention them again.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. No broker can start without the
@@ -162,8 +160,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped returns the given brokers, except those known to be starting or shutting down (see [Broker.IsStarting]). It
-// would make no sense to advise starting or replacing a broker that is already starting.
+// Stopped returns those of the given brokers that an operator may need to start. It leaves out a broker that is in the
+// middle of starting or shutting down (see [Broker.IsStarting]).
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }
@@ -186,9 +184,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. This helps to explain
-// why a running broker is missing from Metadata. A broker that keeps up can reach the controllers, so the network is not
-// to blame. It has probably just been unfenced, and the other brokers haven't learned of that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If a running broker
+// keeps up but is missing from Metadata, the network is not to blame, because the broker can reach the controllers. It has
+// probably just been unfenced, and the other brokers haven't learned of that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

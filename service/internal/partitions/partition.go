@@ -104,8 +104,8 @@ func (p *Partition) electable() []int32 {
 }
 
 // OrderUnknown reports whether coordsvc can only guess the partition's next leader. Kafka 0.10 (Metadata v1 and v2) elects
-// leaders in assignment order, but doesn't reveal that order in Metadata (KAFKA-5329). coordsvc guesses from the ISR,
-// which may be wrong if a replica has left and rejoined it.
+// leaders in assignment order, but doesn't reveal that order in Metadata (KAFKA-5329). coordsvc uses the ISR's order
+// instead. That guess may be wrong if a replica has left and rejoined the ISR.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
@@ -188,8 +188,8 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
 // ToStart returns the brokers to start so that a leaderless partition gets a leader again. The best choice is an offline
-// member of the ISR. But some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops. If the ISR
-// has no offline member, ToStart returns other replicas, which may lack records.
+// member of the ISR. There may be none, because some Kafka versions, such as 4.1 and later, empty the ISR when its last
+// member stops. ToStart then returns other replicas, which may be missing the latest records.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline
