@@ -17,9 +17,9 @@ func CannotCreate(e *inspect.Explanation) string {
 
 // creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
-	// Suppose that a Kafka-compatible server serves groups, but doesn't list __consumer_offsets. At first coordsvc thinks
-	// that the topic is missing, and sets s.NoOffsetsTopic. Later it sees that groups work, and corrects only Topic.State. A
-	// warning would then be wrong, so check both fields.
+	// s.NoOffsetsTopic can be set although nothing is missing, so check its Topic.State too. A Kafka-compatible server may
+	// serve groups without listing __consumer_offsets. Once coordsvc sees that groups work there, it corrects Topic.State,
+	// but leaves s.NoOffsetsTopic set.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
@@ -27,8 +27,8 @@ func creationWarnings(s *inspect.Survey) []string {
 	return []string{CannotCreate(s.NoOffsetsTopic)}
 }
 
-// cannotCreateWords returns the message and the advice for [inspect.TopicCannotBeCreated]. The last argument says who needs
-// the topic, such as "a consumer".
+// cannotCreateWords returns the message and the advice for [inspect.TopicCannotBeCreated]. The argument client says who
+// needs the topic, such as "a consumer".
 func cannotCreateWords(t kafkawire.KeyType, e *inspect.Explanation, client string) (message, advice string) {
 	setting := inspect.FactorSetting(t)
 	if e.Cordoned != nil {
