@@ -64,9 +64,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps the result of a shared read in memory until the API call ends. The argument "key" identifies the read. A
-// later result of the same read replaces the earlier one. If c is nil or has ended, hold keeps nothing and returns false.
-// The caller must then call u.release itself.
+// hold keeps u, the result of a shared read, in memory until c's API call has ended. "key" identifies the read, and a
+// later result for the same key replaces the earlier one. If c is nil or the API call is already over, hold keeps nothing
+// and returns false. The code that called hold must then run u.release.
 func (c *callMemory) hold(key any, u resultRef) bool {
 	if c == nil {
 		return false
@@ -99,9 +99,8 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse aborts an API call that has run out of memory. Suppose that a Kafka response doesn't fit within the limit. refuse
-// then cancels the call, and records a MemoryError for the call to report. If the read was [Optional] or already canceled,
-// refuse does nothing.
+// refuse aborts an API call that has run out of memory. It cancels the call, and records a MemoryError for the call to
+// report. It does nothing if ctx comes from [Optional] or is already canceled.
 func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
@@ -127,8 +126,8 @@ func (c *callMemory) refuse(ctx context.Context, more *MemoryError) {
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 
 	// Suppose that this call holds 90 MiB, and was denied 20 MiB more. If no other call holds memory, a retry would fail the
-	// same way. So report a need of 110 MiB. Otherwise report only 20 MiB, because a retry might read in a different order
-	// and hold less at once.
+	// same way, so report a need of 110 MiB. If other calls hold memory too, report only 20 MiB, because a retry might read
+	// in a different order and hold less at once.
 	if own >= more.held {
 		c.refusal.Need += own
 	}

@@ -14,9 +14,10 @@ import (
 // normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, for urgent calls such as ok-to-stop. A Shared starts no new read of an ID while
-	// maxLargeResults large results for that ID are in use. List calls (see [ForList]) can use up that allowance while they
-	// wait for a hung broker. So bypass gives urgent calls an allowance of their own.
+	// bypass is a second Shared, for urgent calls such as ok-to-stop. To limit memory, a Shared starts no new read of an ID
+	// while calls still hold maxLargeResults large results for that ID. List calls (see [ForList]) can reach this limit,
+	// because they keep their results while they wait for a hung broker. bypass counts its results separately, so list calls
+	// can't block the urgent ones.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -90,9 +91,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to ListKeys or ListPartitions, so that these list calls don't delay other calls. A
-// [Shared] allows only a few large copies of the same data, and further reads must wait. A list call can hold its copy for
-// a long time. While it does, [Shared.Get] serves other kinds of calls for that data from a separate queue.
+// ForList marks ctx as belonging to ListKeys or ListPartitions. These calls can hold a large result for a long time, and a
+// [Shared] keeps only a few large results per id in memory. While list calls use any of that allowance, [Shared.Get] gives
+// the other calls a separate one, so that they aren't blocked.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
@@ -140,9 +141,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
 
-	// Suppose that this call waited 4 seconds for the shared read. If the read spent 3 seconds waiting for memory, report
-	// memory as the cause of the delay. If its longest holdup (w) explains less than half of the delay, blame the shared
-	// read itself.
+	// Blame the shared read for the delay. But if that read spent at least half of the time waiting for something else, such
+	// as memory, blame that instead.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -179,8 +179,8 @@ func (s *Shared[ID, T]) heldByLists(id ID) bool {
 	return s.listSlots[id] > 0
 }
 
-// waitsForMemory reports whether the read r can't start because too many large copies of the same data are in use (see
-// maxLargeResults). If an earlier read is still running, r has to wait anyway, so the result is false.
+// waitsForMemory reports whether the read r is waiting only for memory, because too many large copies of the same data are
+// in use (see maxLargeResults). It returns false while an earlier read is running, because r must then wait for that read.
 func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
