@@ -9,8 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice that lets the operator either remove a risk or accept it. The field remedy says how to remove the
-// risk, and flags holds the command-line flags that accept it. If the operator should not accept the risk, flags is empty.
+// A choice is advice that lets the operator either remove a risk or accept it. The field cause says why the risk exists,
+// remedy says how to remove it, and flags holds the command-line flags that accept it. If flags is empty, the advice
+// offers only the remedy.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -46,8 +47,9 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 		return r.steps
 	}
 
-	// Suppose that the report already says "Stop fewer brokers at the same time". An operator who added --ignore-topic
-	// instead would accept more damage than necessary. So give the remedy without suggesting any flag.
+	// Suppose that the report already says "Stop fewer brokers at the same time". If r's advice also offered --ignore-topic,
+	// the operator might add that flag rather than stop fewer brokers, and so accept more damage than necessary. So give the
+	// remedy without suggesting any flag.
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
 		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
@@ -118,9 +120,9 @@ func (t *tally) choiceForObstacle() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// Suppose that one topic has a single replica, and another has two but needs three. Both are counted, but
-	// t.obstacle records only the worse problem, oneReplica. "2 topics have only one replica" would be wrong,
-	// so use a more general message.
+	// t.withObstacle counts the topics with any obstacle, but t.obstacle records only the worst one. Suppose that one topic
+	// has a single replica, and another has two replicas with min.insync.replicas=2. t.obstacle is then oneReplica, but "2
+	// topics have only one replica" would be wrong. So use a more general message for several topics.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}
@@ -166,8 +168,8 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 	return r
 }
 
-// blameDown makes r say that the given brokers are down, and tell the operator to bring them back. It replaces r.cause and
-// r.action. It does nothing if nodes is nil.
+// blameDown replaces r.cause with the statement that the given brokers are down, and r.action with the advice to bring
+// them back. It does nothing if nodes is nil.
 func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	if nodes == nil {
 		return

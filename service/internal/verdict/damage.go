@@ -16,16 +16,17 @@ type damage struct {
 
 	noListener, lagging tally
 	// These fields count the stuck partitions, separately for internal topics and user topics. A partition is stuck if its
-	// leader or an in-sync follower has failed, but Metadata doesn't show the failure yet. While the controller quorum is
-	// down, Kafka can't record the failure, so the partition stays stuck.
+	// leader or an in-sync follower has failed, but Metadata doesn't show the failure yet. This can last as long as the
+	// controller quorum is down, because Kafka then can't record the failure.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
 }
 
-// failures counts the partitions that Metadata shows as failing. Each is in one of three tallies: its single replica is
-// offline (onlyReplica), it has no leader for another cause (leaderless), or it has too few in-sync replicas for a write
-// (refusing).
+// failures counts the partitions that Metadata shows as failing. Each partition counts in one of these tallies:
+//   - onlyReplica: the partition has a single replica, which is offline.
+//   - leaderless: the partition has no leader for another reason.
+//   - refusing: the partition has too few in-sync replicas to accept a write.
 type failures struct {
 	onlyReplica, leaderless, refusing tally
 }
@@ -52,9 +53,10 @@ func (d *damage) fails() bool {
 // IsOutage reports whether coordsvc knows of a current failure that matters to this check: a partition that doesn't work,
 // or a controller quorum or ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
-	// In two cases, a failure doesn't count as an outage. If the verdict is Safe, the failure is irrelevant to this check,
-	// or the operator chose to ignore it. If Mixed is set, the bootstrap addresses lead to different clusters. The failure
-	// may then be in the wrong cluster.
+	// In two cases, a failure doesn't count as an outage:
+	//   - The verdict is Safe, which means that the failure is irrelevant to this check, or the operator chose to ignore it.
+	//   - The bootstrap addresses lead to different clusters (Mixed). The failure may then be in a cluster other than the
+	//     one that the operator means.
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
 	}
@@ -68,7 +70,7 @@ type stuckPartitions struct {
 	byLeader, byFollower tally
 }
 
-// noteStuck records a stuck partition in s.damage, and reports whether p is stuck. A partition is stuck if its leader or
+// noteStuck reports whether partition p is stuck, and if so, records it in s.damage. A partition is stuck if its leader or
 // an in-sync follower has failed, and Kafka hasn't noticed yet.
 func (s *Stop) noteStuck(topic string, p *placement) bool {
 	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {

@@ -36,8 +36,8 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 }
 
 // isInDoubtWithoutConfigs reports whether the verdict is in doubt after a read of topic configs has failed with the given
-// cause. A check for stopping brokers always needs the configs. The is-whole command, which only checks the cluster's
-// health, needs them in fewer cases (see [inspect.Facts.HealthNeedsConfigs]).
+// cause. The ok-to-stop command always needs the configs if a broker is to stop. The is-whole command, which only checks
+// the cluster's health, needs them in fewer cases (see [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) isInDoubtWithoutConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil

@@ -36,8 +36,8 @@ type placement struct {
 // advertise the listener that coordsvc uses.
 func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 
-// reallyLeaderless reports whether the partition has no leader at all, as opposed to a leader that lacks coordsvc's
-// listener.
+// reallyLeaderless reports whether the partition has no leader. Unlike leaderless, it returns false for a hidden leader
+// (p.Hidden). Metadata omits such a leader only because it lacks the listener that coordsvc uses.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
 // neverWorks reports whether writes would fail even with all replicas in sync. One cause is too few replicas. The other is
@@ -115,9 +115,8 @@ func (s *Stop) behind(p *placement) []int32 {
 // don't count.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
-		// A replica that a reassignment adds is out of sync until its data is copied. That may take hours, so leave the
-		// replica out of the result. Keep it in the result if the reassignment is stuck because the broker isn't running (see
-		// [Stop.blocksMove]).
+		// A replica that a reassignment adds is out of sync until its data is copied. That may take hours, so don't wait for
+		// such a replica, unless the reassignment is stuck because the replica's broker isn't running (see [Stop.blocksMove]).
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
 		return !s.stops(node) && !isCopying
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the brokers to suggest for --ignore-broker when the verdict is Wait because they are down. It
-// returns nil if the flag would not help.
+// ignorableBrokers returns the brokers to suggest for --ignore-broker: those that are already stopped, and whose absence
+// makes the verdict Wait. It returns nil if the verdict is not Wait, or if the flag would not help.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -72,7 +72,7 @@ func (s *Stop) noteIndispensable(p *placement) {
 	}
 }
 
-// abandoned returns the brokers that the advice should not tell the operator to start. These are the brokers in
+// abandoned returns the brokers that may stay down, so the advice doesn't suggest starting them. These are the brokers in
 // --ignore-broker, minus those that a leaderless partition still needs (s.indispensable).
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)

@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics saves work when a single broker stops. A resilient topic can safely lose any one broker, so it needs
-// no check of its own. If [Judge.IndexByBroker] has counted these topics and their partitions in advance,
-// addResilientTopics adds the counts to s.Topics. Otherwise it does nothing.
+// addResilientTopics adds the stopping broker's resilient topics and their partitions to the totals in s.Topics. A
+// resilient topic can safely lose any one broker, so it needs no further check. The counts come from
+// [Judge.IndexByBroker], and are added only if that index exists and a single running broker stops.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return

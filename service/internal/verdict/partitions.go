@@ -74,8 +74,9 @@ func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
 	return distinct(nodes)
 }
 
-// String says who uses the partitions, such as "51 groups and 3 transactional ids". It leaves out a count of 0, and gives
-// the number of partitions if both counts are 0.
+// String says who uses the partitions, such as "51 groups and 3 transactional ids". An incomplete count gets the prefix
+// "at least", and a count of 0 is left out. If both counts are 0, the text is like "the clients of 2 coordinator
+// partitions".
 func (list Partitions) String() string {
 	var keys []string
 	add := func(t kafkawire.KeyType, noun string) {

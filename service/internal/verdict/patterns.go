@@ -30,8 +30,8 @@ type nameSet uint64
 const maxMatcherNames = 64
 
 // A matcher compares a pattern with up to maxMatcherNames topic names at once, using bit operations. Matching the names
-// one by one would be too slow. A call may have 256 patterns, and a pattern such as *aaab* takes len(pattern) * len(name)
-// steps for each name.
+// one by one would be too slow, because an API call may have 256 patterns, and a pattern such as *aaab* takes len(pattern)
+// * len(name) steps for each name.
 type matcher struct {
 	// namesByChar indexes the topic names by character and position. For example, namesByChar['x'][2] is the set of names
 	// whose third character is x. The wildcard ? fits any character, so namesByChar['?'][2] is the set of names that have
@@ -107,9 +107,9 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// matchStar handles a "*" in the pattern. candidateSets[n] holds the names that can still match after the stars have
-// consumed n characters. The new star can consume any number more, so each name in candidateSets[n] is added to all later
-// elements.
+// matchStar updates candidateSets for the next "*" in the pattern. candidateSets[n] holds the names that can still match
+// if the pattern's earlier stars have consumed n characters in total. This star can consume any number of further
+// characters, so each name in candidateSets[n] is added to every set with a higher index.
 func matchStar(candidateSets []nameSet) {
 	var earlier nameSet
 	for n, names := range candidateSets {
@@ -118,13 +118,13 @@ func matchStar(candidateSets []nameSet) {
 	}
 }
 
-// matchChar handles one pattern character other than "*". candidateSets holds the names that fit the pattern before that
-// character. matchChar removes those that don't fit this character too, and reports whether any name is left.
+// matchChar handles one pattern character other than "*". It keeps in candidateSets[n] (see matchStar) only the names that
+// are also in namesWithChar[n], which have that character at the right position. It reports whether any name is left.
 func matchChar(candidateSets, namesWithChar []nameSet) bool {
 	var remaining nameSet
 
-	// Suppose that we are at the "c" of "a*c". If the star stands for two characters (n = 2), "c" must be a name's fourth
-	// character. namesWithChar[2] holds exactly those names, so remove all others from candidateSets[2].
+	// Both slices are indexed by n, the number of characters that the stars have consumed so far. namesWithChar[n] holds the
+	// names whose next character, after the stars have consumed n, equals this pattern character.
 	for n, names := range namesWithChar[:len(candidateSets)] {
 		candidateSets[n] &= names
 		remaining |= candidateSets[n]

@@ -42,18 +42,17 @@ func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
 
-	// If the quorum is already down, Kafka can't move partition leaders off a stopping broker. In that case, --ignore-quorum
-	// has no effect. The exception is when all stopping nodes are dedicated controllers. They host no partitions, so
+	// Don't honor --ignore-quorum if the quorum is already down, because Kafka then can't move partition leaders off a
+	// stopping broker. The exception is when all stopping nodes are dedicated controllers. They host no partitions, so
 	// readsTopics is false and no leader has to move.
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority checks for a problem that --ignore-quorum does not cover. The controller quorum still names a leader, but
-// the up-to-date voters are no longer a majority. Kafka then can't move partition leaders off a stopping broker, so
-// lostMajority returns a reason to wait. Call it only if --ignore-quorum is set.
+// lostMajority returns a reason to wait if the controller quorum still names a leader, but has lost its majority.
+// --ignore-quorum does not cover this case, because Kafka can't move partition leaders without a majority. Call it only if
+// that flag is set.
 func (s *Stop) lostMajority() *Reason {
-	// There is nothing to report if --ignore-quorum applies, which it does unless the quorum is already down. There is also
-	// nothing to report if the voters are unknown, because coordsvc then can't count a majority.
+	// Report nothing if --ignore-quorum applies to this stop, or if we don't know the voters and so can't count a majority.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}

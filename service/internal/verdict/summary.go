@@ -21,8 +21,8 @@ type Summary struct {
 	IfLost, Repair string
 }
 
-// maxHeadline is the maximum length in bytes of a headline that includes the cause. It keeps the headline readable at a
-// glance.
+// maxHeadline keeps a headline readable at a glance. If the cause would make the headline longer than this many bytes, the
+// headline leaves it out.
 const maxHeadline = 120
 
 // Summary condenses the report into a headline with the cause, a list of effects, and one action.

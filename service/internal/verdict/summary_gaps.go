@@ -6,9 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary keeps clients from showing the same advice twice. A gap is a fact that coordsvc could
-// not check. If [Summary.Action] comes from a reason that covers a gap (see Reason.covers),
-// markGapsInSummary sets the gap's InSummary field.
+// markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) whose advice is already in
+// [Summary.Action], so that clients don't show that advice twice. It finds each [Reason] whose action is the summary's
+// action, and marks the gaps that the Reason covers.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

@@ -99,8 +99,8 @@ func (s *Stop) tallyRisk(t *tally, topic string, p *placement, effect Effect) (w
 
 // UserTopics says what would happen to user topics if the requested brokers stopped.
 type UserTopics struct {
-	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker. The command
-	// is-whole stops no broker, and counts the whole cluster instead. Ignored topics are left out.
+	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker. For the
+	// "is-whole" command, which has no stopping brokers, they cover the entire cluster. Ignored topics are left out.
 	Checked, CheckedPartitions int
 	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts the topics whose Effect
 	// is WritesFail or worse.

@@ -52,9 +52,9 @@ type Verdict int
 const (
 	// Safe means that no rule has found a problem.
 	Safe Verdict = iota + 1
-	// Wait means that the cluster has a problem, such as lagging replicas, that should be resolved before the
-	// nodes stop. Unlike NotSafe, it doesn't claim that the stop would break anything. For is-whole, Wait
-	// means that the cluster is not healthy.
+	// Wait means that the cluster has a problem, such as lagging replicas, that should be resolved before the operator stops
+	// the nodes. Unlike NotSafe, it doesn't claim that the stop would break anything. For the is-whole command, which asks
+	// about no stop, Wait means that the cluster is not healthy.
 	Wait
 	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
@@ -89,9 +89,9 @@ type Reason struct {
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
-	// The remaining fields are used to build the [Summary]. The field cause is a short text for the headline, action is the
-	// operator's next step, and effects describes the harm in clauses. A rule may leave these three empty (see
-	// [Reason.complete] for the defaults).
+	// The remaining fields are used to build the [Summary]. r.cause is a short text for the headline, and r.action is the
+	// operator's next step. r.effects lists the harmful effects, with one clause for each. A rule may leave these three
+	// empty (see [Reason.complete] for the defaults).
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -131,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists all the facts that coordsvc could not check. NotChecked repeats the gaps that are worth a caveat in
-	// Message. Such a gap might conceal a problem, but coordsvc gives its verdict anyway.
+	// Gaps lists all the facts that coordsvc could not check. NotChecked lists those of them that might conceal a problem,
+	// but did not prevent a verdict. Message mentions them as a caveat.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -227,9 +227,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// reasonsForMessage picks the reasons to mention in the report's message. Real problems in Kafka matter most to the
-// operator, so it picks the most severe of those. If coordsvc has found no real problem, reasonsForMessage returns all
-// reasons.
+// reasonsForMessage picks the reasons to mention in the report's message. A fault in Kafka matters more to
+// the operator than something that coordsvc could not check, so it picks the most severe faults. If there is
+// no fault, it returns all reasons.
 func (r *Report) reasonsForMessage() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
