@@ -10,10 +10,10 @@
 // clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
 // can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Some seeds cause a transient fault, such as a quick restart of a broker. Suppose that you run "make drill SEEDS=24
-// REPEATS=20". The drill then uses seed number 24, and keeps restarting a broker until 20 restarts were well timed. A
-// badly timed restart tests nothing, as the last section explains. This table gives a seed for each transient fault and
-// Kafka version:
+// Some seeds cause a transient fault, such as a quick restart of a broker. With unlucky timing, such a fault tests nothing
+// (see the last section). So the drill repeats the fault until its timing has been right REPEATS times. For example, "make
+// drill SEEDS=24 REPEATS=20" runs seed 24, which restarts a broker, until 20 restarts have had the right timing. This
+// table gives a seed for each transient fault and Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -21,16 +21,16 @@
 //
 // # States
 //
-// A seed selects the state's Kafka version, replication factors, min.insync.replicas values and faults. The printed state
-// uses the letters A, B and C for the three brokers. The broker that is also the active controller gets the letter A. With
-// a dedicated controller, broker 1 gets that letter.
+// A seed selects the state of the test cluster: its Kafka version, replication factors, min.insync.replicas values and
+// faults. When the drill prints a state, it calls the three brokers A, B and C. A is the broker that is also the active
+// controller, or broker 1 if the controller is a dedicated node.
 //
 // The seed's last digit selects the scenario:
 //
 //   - Seeds that end in 8 or 9 cause a random outage. Examples are a dead broker, a failed disk or a lost quorum. Two
 //     faults may happen together.
-//   - Seeds that end in 1 or 4 break one broker, and tell coordsvc to ignore it. The topics should allow a second
-//     broker to stop anyway.
+//   - Seeds that end in 1 or 4 break one broker, and tell coordsvc to ignore it. The topics usually keep enough
+//     in-sync replicas that a second broker can still stop safely.
 //   - Seeds that end in 2 kill the only dedicated controller, alone or with a broker.
 //   - Seeds that end in 5 block a broker's request handlers. The service's metrics must reveal the fault within a
 //     minute.
@@ -39,11 +39,11 @@
 //   - Seeds that end in 0 or 3 leave Kafka healthy. The drill either creates and reassigns topics, or disturbs
 //     coordsvc's connections. It may slow them down, reset them, drop them silently, or lose or delay responses.
 //
-// One seed in ten, on average, gets a transient fault in place of its scenario from the list above. This applies to half
-// of the seeds that end in 4 or 8. These faults test whether coordsvc answers from an outdated ISR. The drill kills a
-// broker and restarts it at once, or pauses the broker until Kafka drops it. One of the broker's replicas then stays out
-// of sync for a while. The drill polls ok-to-stop and is-whole throughout. It also starts a few extra calls before the
-// fault. A proxy stalls those calls by withholding a Kafka response until the broker is back.
+// One seed in ten (half of those that end in 4 or 8) gets a transient fault in place of its scenario from the list above.
+// These faults test whether coordsvc answers from an outdated ISR. The drill kills a broker and restarts it at once, or
+// pauses the broker until Kafka drops it. One of the broker's replicas then stays out of sync for a while. The drill polls
+// ok-to-stop and is-whole throughout. It also starts a few extra calls before the fault. A proxy stalls those calls by
+// withholding a Kafka response until the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
 // healthy, such as a slow link, the limit is one minute.
@@ -56,11 +56,12 @@
 //
 //   - The broker that a lookup returns must lead the key's partition, unless the lookup has a warning.
 //   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
-//   - The drill stops one broker that got SAFE. Writes that worked before must still work, and no record may be lost.
+//   - The drill stops one broker that coordsvc calls safe to stop. Writes that worked before must still work, and no
+//     record may be lost.
 //   - If coordsvc says that commits or writes fail, they must fail for the drill's own client. The same goes for
 //     failures that coordsvc predicts for a stop.
-//   - coordsvc may call a broker down in only three cases. The process has exited. Or the broker is hung, and Kafka has
-//     dropped it. Or the broker is cut off or starting, and coordsvc can't tell that it is running.
+//   - coordsvc may call a broker down in only three cases: its process has exited; it is hung, and Kafka has dropped it;
+//     or it is cut off or starting, and coordsvc can't tell that it is running.
 //   - All commands must name the same down brokers.
 //   - If coordsvc says that a broker is starting, the broker must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that
@@ -70,10 +71,10 @@
 //     name a problem on its own side, such as a slow link. A single cut connection must not cause such an answer,
 //     because coordsvc must retry.
 //
-// Transient faults have a rule of their own. Suppose that broker 1 leads a partition, and the drill restarts or pauses its
-// only follower, broker 2. Brokers 1 and 3 then report that only broker 1 is in sync. While they do, coordsvc must neither
-// call broker 1 safe to stop nor call the cluster healthy. The first second after the ISR shrinks is exempt, because an
-// answer may already be on its way.
+// Transient faults have a rule of their own. Such a fault hits one broker, and shrinks a partition's ISR to
+// just the leader. While the other two brokers report that ISR, coordsvc must neither call the leader safe
+// to stop nor call the cluster healthy. The first second after the ISR shrinks is exempt, because coordsvc
+// may have computed its answer just before.
 //
 // With unlucky timing, a transient fault tests nothing. For example, the follower may catch up before the stalled calls
 // end. SAFE is then a correct answer. So a repetition counts toward REPEATS only if both of these hold:
