@@ -18,8 +18,8 @@ func goList(t *testing.T, args ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
 }
 
-// Suppose that the client's tests import testify. Then "go mod tidy" adds testify to the go.sum of every program that uses
-// the client. So this test checks test imports too.
+// This test also checks the imports of the client's tests, because "go mod tidy" adds their modules, such as testify, to
+// the go.sum of every program that uses the client.
 func TestGoClientDependsOnlyOnGRPCAndProtobuf(t *testing.T) {
 	const own = "github.com/coordsvc/coordsvc"
 	modules := goList(t, "-deps", "-test", "-f", "{{with .Module}}{{.Path}}{{end}}", "./coordsvcv1")
