@@ -12,8 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// oneBroker is a fake coordsvc service whose Kafka cluster has a single broker. The example can't use the real service,
-// because any module that this package's tests import ends up in the go.sum of the package's users.
+// oneBroker is a fake coordsvc service whose Kafka cluster has a single broker. This package's Example uses it instead of
+// the real service, which depends on many other modules. Any module that this package's tests import would end up in the
+// go.sum of the package's users.
 type oneBroker struct {
 	coordsvcv1.UnimplementedCoordinatorServiceServer
 }
