@@ -39,8 +39,8 @@ func TestOpenAPI3DocsAreValidAndUpToDate(t *testing.T) {
 	require.Len(t, document.Paths.Map(), len(v2.Paths))
 }
 
-// useFeaturesOfOpenAPI3 switches to OpenAPI 3's own syntax for bearer tokens and parameter examples. OpenAPI 2 lacks
-// both, so the converted document has workarounds for them.
+// useFeaturesOfOpenAPI3 edits a document that was converted from OpenAPI 2. OpenAPI 2 has no syntax for bearer tokens or
+// parameter examples, so the document still has workarounds for both. This function replaces them with OpenAPI 3's syntax.
 func useFeaturesOfOpenAPI3(document *openapi3.T) {
 	document.Components.SecuritySchemes["bearer"].Value = openapi3.NewSecurityScheme().WithType("http").WithScheme("bearer").
 		WithDescription("A token, if the installation requires one.")
