@@ -11,7 +11,7 @@ import (
 var update = flag.Bool("update", false, "write the saved results into the documents")
 
 // The figures in the documentation must match the saved benchmark results. -update writes the results into the pages.
-func TestManualPagesShowTheSavedBenchmarkResults(t *testing.T) {
+func TestFiguresInDocPagesMatchTheSavedBenchmarkResults(t *testing.T) {
 	if *update {
 		require.NoError(t, writePages())
 	}
