@@ -179,7 +179,7 @@ ReadShareGroupStateSummary  87   1-1
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "serve", "--version"))
 }
 
-func TestConfigCommandPrintsTheSettingsAsATableJSONOrYAML(t *testing.T) {
+func TestConfigCommandPrintsTheSettingsInTableJSONAndYAMLFormats(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("kafka:\n  brokers:\n    - kafka-1.example:9092\n    - '[2001:db8::1]:9092'\n  client-id: \"a: #b\\\\\"\n"), 0o600))
 	c := commandLine{

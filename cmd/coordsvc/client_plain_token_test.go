@@ -59,8 +59,8 @@ func TestWarningAboutSendingATokenUnencryptedNamesTheHTTPProxy(t *testing.T) {
 	require.Equal(t, 1, strings.Count(got.err, route), got.err)
 	require.NotContains(t, got.out, "unencrypted")
 
-	// With OAuth, a command fetches a token before it logs in to Kafka. Here it does so over plain HTTP, through the proxy
-	// in HTTP_PROXY. The command must warn that the token is unencrypted, and the warning must mention this proxy.
+	// With OAuth, a command fetches a token before it logs in to Kafka. Here the fetch uses plain HTTP, through the proxy in
+	// HTTP_PROXY. The command must warn that the token is unencrypted, and the warning must mention this proxy.
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +

@@ -151,7 +151,7 @@ func TestLookupFailsIfTheBrokerAddressIsAWebServer(t *testing.T) {
 }
 
 // A KRaft controller responds to ApiVersions, but doesn't support FindCoordinator.
-func TestLookupErrorHintsThatTheServerMayBeAController(t *testing.T) {
+func TestLookupHintsAtAKRaftControllerIfFindCoordinatorIsUnsupported(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RemoveAPI(kafkawire.APIKeyFindCoordinator)
 	got := coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "orders", "payments")
@@ -395,7 +395,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func TestDemoExampleCommandsUseTheProgramPathThatTheUserRan(t *testing.T) {
+func TestDemoExamplesInvokeCoordsvcTheSameWayTheUserDid(t *testing.T) {
 	require.Equal(t, "coordsvc", ownCommand("coordsvc"))
 	require.Equal(t, "./coordsvc", ownCommand("./coordsvc"))
 	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(filepath.Join(os.TempDir(), "go-build123", "b001", "exe", "coordsvc")))

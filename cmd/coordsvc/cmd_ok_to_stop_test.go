@@ -21,8 +21,8 @@ func failedCall(t *testing.T, retriable string) error {
 	return s.Err()
 }
 
-// Suppose that a test case has the script "WWS". Then the first two OkToStop calls return WAIT, and all later calls return
-// SAFE. [scriptedResponse] defines the result for each letter.
+// Each letter in a test case's script is the result of one OkToStop call (see [scriptedResponse]), and the last letter
+// repeats. For example, "WWS" returns WAIT twice, and then always SAFE.
 func TestOkToStopWithWaitPollsUntilTheAnswerHasBeenSafeLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
@@ -200,7 +200,7 @@ func TestOkToStopTableShowsWhatWouldHappenToThePartitions(t *testing.T) {
 	}, lines)
 }
 
-func TestCommandsMentionAnUnreadableQuorumOrAHiddenTopicOnlyOnce(t *testing.T) {
+func TestDescribeQuorumFailureAndTopicHiddenByACLsAreEachReportedOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")

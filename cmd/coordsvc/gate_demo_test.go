@@ -16,7 +16,7 @@ import (
 
 // If the settings leave it unclear whether the user means the demo or another cluster, ok-to-stop and is-whole must refuse
 // to run. Otherwise a user could mistake a result about the demo for a result about their own cluster.
-func TestSafetyChecksRefuseToMixDemoAndRealClusterSettings(t *testing.T) {
+func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
@@ -89,7 +89,7 @@ func TestSafetyChecksRefuseToMixDemoAndRealClusterSettings(t *testing.T) {
 	}
 }
 
-func TestCLIPrefersTheServerURLIfBrokersAreAlsoSetInTheEnvironment(t *testing.T) {
+func TestCLIUsesTheServerIfTheEnvironmentSetsBothServerAndBrokers(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
@@ -110,7 +110,7 @@ func TestCLIPrefersTheServerURLIfBrokersAreAlsoSetInTheEnvironment(t *testing.T)
 
 // The documented repair steps pass --kafka-brokers "$BROKER", which is empty if the user forgot to set the variable. The
 // command must then fail with a usage error, and not fall back to COORDSVC_SERVER.
-func TestEmptyBrokersFlagDoesNotFallBackToTheEnvironment(t *testing.T) {
+func TestEmptyValueForTheKafkaBrokersFlagIsAUsageError(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
 		s.serve(t)

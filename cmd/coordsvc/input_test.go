@@ -78,7 +78,7 @@ func TestOverlongAndMalformedLookupKeysAreRejected(t *testing.T) {
 	require.ErrorContains(t, checkKeys(kafkawire.KeyTypeShare, many[:1]), "to look up a share group, use key type GROUP") // key type SHARE is for share partitions
 }
 
-func TestLookupExplainsCoordinatorIDsCopiedFromClientLogs(t *testing.T) {
+func TestKeyThatLooksLikeACoordinatorIDFromClientLogsGetsAHint(t *testing.T) {
 	keys := []askedKey{{key: "2147483646"}, {key: "2147483647"}, {key: "2147483646"}, {key: "2147483648"}, {key: "2146483646"}, {key: "orders-2147483646"}, {key: "1"}}
 	require.Equal(t, []int{2147483646, 2147483647}, coordinatorIDs(keys))
 	require.Equal(t, "2147483646 in client logs means broker 1: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key",

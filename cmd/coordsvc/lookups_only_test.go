@@ -36,9 +36,8 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// Suppose that Kafka has no authorizer, and the service's first caller is a metrics scrape. The service then assumes that
-// ACLs may hide topics, without asking Kafka. If ListBrokers trusted this cached assumption, it would suggest a useless
-// ACL. So ListBrokers must ask Kafka whether ACLs are enabled.
+// On a cluster without an authorizer, ListBrokers must not advise granting coordsvc an ACL, even if a metrics scrape has
+// just filled the cache.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
@@ -51,8 +50,7 @@ func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 
-		// Fetch the metrics first, so that the service caches its assumption. It sends no DescribeAcls request for this,
-		// because a broker might log that request as denied.
+		// Scrape the metrics first. A scrape doesn't ask Kafka whether ACLs are enabled, so the service assumes that they are.
 		n.get(t, i.admin+"/metrics")
 		time.Sleep(100 * time.Millisecond)
 		status, body := n.get(t, i.rest+"/v1/brokers?omitHealth=true")

@@ -48,9 +48,8 @@ var (
 	}
 )
 
-// A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it. The test labels its
-// metrics with the Prometheus job "prod". It also adds three other jobs: a second, healthy coordsvc, and two unrelated
-// programs.
+// A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it. Its metrics get the
+// Prometheus job "prod". The test also adds metrics of other jobs, to check that the queries don't mix up jobs.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // if true, the bootstrap address is a load balancer that no broker advertises

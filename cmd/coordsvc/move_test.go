@@ -193,7 +193,7 @@ func TestLoadBalancerDoesNotAffectResultsWhileBrokersRestart(t *testing.T) {
 	})
 }
 
-func TestStaleBootstrapBrokerDoesNotAffectResults(t *testing.T) {
+func TestBootstrapBrokerWithStaleMetadataDoesNotChangeTheResults(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

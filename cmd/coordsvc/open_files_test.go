@@ -35,8 +35,9 @@ func (s *stage) failDials(errno syscall.Errno, addrs ...string) *atomic.Bool {
 	return isFailing
 }
 
-// startWithUnreadableQuorum starts a cluster in which coordsvc lacks permission to describe the controller quorum. To find
-// out whether a broker is up, coordsvc must then connect to that broker, as it must on a ZooKeeper cluster.
+// startWithUnreadableQuorum starts a cluster in which coordsvc lacks permission to describe the controller quorum. So
+// coordsvc can't learn from the quorum whether a broker is up, and has to connect to that broker to find out. The same is
+// true on a ZooKeeper cluster.
 func (n network) startWithUnreadableQuorum(t *testing.T, brokers int32) *stage {
 	t.Helper()
 

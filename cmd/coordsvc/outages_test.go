@@ -123,7 +123,7 @@ var outages = []outage{
 	}},
 }
 
-func TestAPIAndCLIAndConsoleDiagnoseEachOutageCorrectly(t *testing.T) {
+func TestEveryUserInterfaceDiagnosesEachOutageCorrectly(t *testing.T) {
 	t.Parallel()
 	for _, o := range outages {
 		t.Run(o.state, func(t *testing.T) {
@@ -183,8 +183,9 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	return s
 }
 
-// forgetIdle makes the firewall silently drop the idle connections. It first lets them sit idle for a second, because the
-// pool doesn't test a connection that has just delivered a response.
+// forgetIdle makes the firewall silently drop the idle connections. The pool should notice this when it checks a
+// connection before reuse. The pool checks only connections that have had no response for a moment, so forgetIdle first
+// waits a second.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)
@@ -270,8 +271,8 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	}
 }
 
-// consoleWords maps the verdicts, findings, partition health values and error reasons that this test needs to the texts that
-// the console shows for them.
+// consoleWords holds the text that the console shows for each verdict, finding, partition health value and
+// error reason in this test.
 var consoleWords = map[string]string{
 	"SAFE":               "SAFE to stop",
 	"NOT_SAFE":           "NOT SAFE to stop",
@@ -324,9 +325,9 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf shortens a response to a string that tests can compare, such as "NOT_SAFE WRITES_FAIL". A ListPartitions
-// response can admit that coordsvc couldn't check whether some leaders serve their partitions. The string then ends with a
-// note about this gap.
+// decisionOf shortens a response to a string that tests can compare, such as "NOT_SAFE WRITES_FAIL". It appends ", serving
+// not seen" if a ListPartitions response has a gap of kind SERVING. Such a gap means that coordsvc couldn't check whether
+// some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.summarizeResponse(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)

@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestSuggestedFlagsSuppressTheReportedProblems(t *testing.T) {
+func TestRerunningACommandWithTheFlagsItSuggestsSuppressesTheProblem(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -76,8 +76,8 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 
 		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
 		for _, reason := range answer.GetReasons() {
-			// If a reason's advice suggested the flag, rerunning the command with the flag must have removed that reason. A
-			// rerun with --ignore-broker must also have removed every reason that lists brokers.
+			// The answer lists its problems as "reasons". If the advice for a reason suggested the flag, that reason must be
+			// gone from the new answer. With --ignore-broker, every reason that lists brokers must be gone too.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
 			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)

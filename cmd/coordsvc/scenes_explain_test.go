@@ -33,7 +33,7 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestExplainReportsStuckGroupsAndSingleReplicasInSimulatedScenes(t *testing.T) {
+func TestExplainReportsStuckGroupsAndUnreplicatedPartitionsInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	const (
 		repair  = `has only one replica, so it would have no coordinator if its broker stopped. To add replicas, see https://`
@@ -163,7 +163,7 @@ func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	})
 }
 
-func TestExplainPrintsTheStartTimeOfAnOpenTransactionOnce(t *testing.T) {
+func TestExplainDoesNotRepeatTheStartTimeOfAnOpenTransaction(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.serveLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger"}, OpenSince: map[string]time.Time{"ledger": time.Now()}})

@@ -247,7 +247,7 @@ func TestCLIAndRESTAndWebConsoleGiveTheSameAnswersInAllScenes(t *testing.T) {
 
 // This test repeats one case of the test above over real sockets instead of the in-memory network. It uses the simulated
 // Redpanda cluster, where no command waits for a timeout, so it is fast enough to run in real time.
-func TestCommandsAgreeWithRESTAndTheConsoleOverRealSockets(t *testing.T) {
+func TestCommandLineGivesTheSameAnswersAsRESTAndTheWebConsoleOverRealSockets(t *testing.T) {
 	realSockets.playScene(t, "redpanda")
 }
 

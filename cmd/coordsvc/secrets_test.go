@@ -147,8 +147,8 @@ func damage(random *rand.Rand, text string) string {
 var (
 	// fileToken matches a setting name, a path or a value in a file.
 	fileToken = regexp.MustCompile(`[\w./-]+(:1\b)?`)
-	// freeValuePrefix matches text like "username=", which any value can follow. Suppose that the test put a secret there.
-	// coordsvc would take the secret for a user name, and would be allowed to print it. So the test skips such places.
+	// freeValuePrefix matches text like "username=", which introduces a value that is free-form and not secret. The test
+	// doesn't put a secret after such text, because coordsvc would take it for an ordinary value and could rightly print it.
 	freeValuePrefix = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
 )
 

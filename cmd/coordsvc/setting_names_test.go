@@ -11,7 +11,7 @@ import (
 
 // With --cluster prod, a suggested fix must name the setting under clusters.prod. Changing the one under kafka would not
 // help, because the cluster's own setting overrides it.
-func TestSuggestedFixesNameTheConfigKeysOfTheSelectedCluster(t *testing.T) {
+func TestAdviceRefersToTheSettingsOfTheSelectedCluster(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")

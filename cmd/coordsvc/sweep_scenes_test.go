@@ -25,8 +25,8 @@ type unevenScene struct {
 
 type changes []func(node int32, resp kafkawire.Response)
 
-// unevenScenes holds each [unevenScene] by name. Add one whenever you teach coordsvc to detect a problem that may be
-// visible on only one broker.
+// unevenScenes holds, by name, the scenes with a problem that is easy to miss (see [unevenScene]). Add a scene whenever
+// you teach coordsvc to detect such a problem.
 var unevenScenes = map[string]unevenScene{
 	"one-resized":        {base: "staging", changes: changes{resizeSharesOfThree}, verdict: "NOT_SAFE PARTITIONS_CHANGED"},
 	"one-stricter":       {base: "staging", changes: changes{raiseDefaultOfThree}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},
@@ -153,7 +153,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopNoticesHardToSpotProblemsInSimulatedScenes(t *testing.T) {
+func TestOkToStopIsCorrectInScenesWhereOneBrokerDiffersFromTheOthers(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

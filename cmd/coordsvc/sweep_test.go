@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
-// that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
+// TestSweep injects a network fault into one kind of request at a time, and compares the command's result with that of a
+// run without the fault. sweep_rules_test.go defines which differences fail this test, which is also called "the sweep".
 //
-// To reproduce a failure, add a case to TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. The failure
+// To reproduce a failure, add a case to TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding. The failure
 // message gives the scene (the simulated cluster's state), the command and the fault. Run that test many times with
 // -count, because coordsvc chooses brokers at random.
 var (
@@ -56,9 +56,10 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. Suppose that a fault made one run last longer than the
-// fault-free run. coordsvc reports a wrong address only after a while, so only the longer run might show it. To prevent
-// such differences, every run waits until faultDuration is over. Keep this value longer than the commands take.
+// faultDuration is how long [playService] keeps a fault active. playService waits this long, however quickly the commands
+// finish, so that runs with and without a fault take the same time. That matters because some results depend on elapsed
+// time. For example, coordsvc reports a broker's address as wrong only after a while. Keep this value longer than the
+// commands take.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -112,9 +113,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets picks a random [sweepTarget] for each run of TestSweep. Suppose that it picks one target three times. The
-// result then maps this target to three random numbers, and TestSweep runs the target three times. Only the first number's
-// value matters: it seeds the choice of faults.
+// drawTargets picks a random [sweepTarget] for each run of TestSweep. It maps each target to a list of random numbers, one
+// per run of that target. TestSweep uses the first number as the seed for choosing the target's faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -184,7 +184,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.T) {
+func TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding(t *testing.T) {
 	t.Parallel()
 
 	const stop, whole, service = "ok-to-stop 2 --strict", "is-whole --strict", ""
@@ -231,8 +231,8 @@ func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.
 	}
 }
 
-// Suppose that a broker dies while the controller quorum is down. Kafka keeps listing the broker, yet connections fail,
-// just as with a misconfigured address. The commands must not report WRONG_ADDRESS in this case.
+// The commands must not report WRONG_ADDRESS for a broker that dies while the controller quorum is down. Such a broker
+// looks like one with a misconfigured address, because Kafka keeps listing it while connections to it fail.
 func TestDeadBrokerIsNotMistakenForAMisconfiguredAddress(t *testing.T) {
 	t.Parallel()
 

@@ -186,9 +186,9 @@ func (c *textCheck) checkPage(pages http.Handler, path string) {
 }
 
 var (
-	// unescapedControlChar matches a control character that was printed without escaping. A tab needs a special case,
-	// because tables turn it into spaces. So the test data has a tilde on each side of the tab, and the pattern also
-	// matches whitespace between tildes.
+	// unescapedControlChar matches a control character that was printed without escaping. Tables turn an unescaped tab into
+	// spaces, which would hide it. So the test data has a tilde on each side of the tab, and the pattern also matches two
+	// tildes with only whitespace between them.
 	unescapedControlChar = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
 	fieldMark            = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
 )

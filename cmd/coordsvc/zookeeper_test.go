@@ -13,7 +13,7 @@ import (
 
 // While ZooKeeper is down, each request for topic configs blocks a broker thread. So "coordsvc is-whole" must not send
 // that request again, even if the broker closes the connection.
-func TestHealthCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
+func TestHealthCommandDoesNotRetryDescribeConfigsIfZooKeeperSeemsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{Release: "2.7.2"})
