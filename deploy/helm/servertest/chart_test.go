@@ -490,9 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// Suppose that kubectl evicts Pods A and B at once. The API server evicts A, and retries B internally half a second
-		// later. If A's replacement is ready by then, the disruption budget allows B's eviction, and kubectl sees no refusal.
-		// So zero is a valid count, and the test only logs it.
+		// The test only logs the number of refusals, because zero is a valid count. When kubectl evicts two Pods at once, the
+		// API server evicts one, and retries the other internally half a second later. If the first Pod's replacement is ready
+		// by then, the disruption budget allows the second eviction, so kubectl sees no refusal.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
