@@ -95,8 +95,8 @@ func withOAuth(login string) string {
 	return withSASL(`mechanism: OAUTHBEARER, oauth: {token-endpoint-url: "https://a", client-id: a, ` + login + "}")
 }
 
-// filesWithSettings are the settings that point to a file with more settings. The chart can't read those files, so it
-// can't validate them.
+// filesWithSettings lists the settings that point to a file with more coordsvc settings. The chart can't read such a file,
+// so it can't validate the file's contents.
 var filesWithSettings = []string{"kafka.properties-file", "kafka.sasl.jaas-file"}
 
 // tableSettings returns the settings that the chart must validate in the same way as coordsvc.
@@ -199,8 +199,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must accept valid configs that suit a Pod and have no inline secrets. The test tries handwritten configs with
-// unusual values, and generated configs with many settings.
+// The chart must accept the configs that coordsvc accepts, unless they have inline secrets or settings that can't work in
+// a Pod. The test tries handwritten configs with unusual values, and generated configs with many settings.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{

@@ -109,8 +109,8 @@ func TestShellCommandsInKubernetesDocsWork(t *testing.T) {
 	}
 }
 
-// renderAll renders the chart with the example values of the main sections combined. It checks that the result has TLS,
-// authentication, a NetworkPolicy, monitoring and autoscaling.
+// renderAll combines the example values from the main sections of the documentation, and renders the chart with them. It
+// checks that the result has TLS, authentication, a NetworkPolicy, monitoring and autoscaling.
 func renderAll(t *testing.T, program string, values map[string][]string) string {
 	t.Helper()
 	var args []string

@@ -34,7 +34,7 @@ func notes(t *testing.T, args ...string) string {
 }
 
 // notesOfHelm3 returns the chart's NOTES.txt as Helm 3 renders it. Helm 3 needs a cluster even for a dry run of "helm
-// install", so this function renders the notes into a ConfigMap instead.
+// install". "helm template" needs none, but omits the notes, so this function wraps them in a ConfigMap.
 func notesOfHelm3(t *testing.T, args ...string) string {
 	t.Helper()
 	dir := t.TempDir()

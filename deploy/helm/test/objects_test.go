@@ -353,7 +353,7 @@ func checkPodSecurity(t *testing.T, objects []object) {
 }
 
 // coordsvc doesn't run as root, so it needs a sysctl to listen on a port below 1024.
-func TestPortBelow1024AddsTheUnprivilegedPortSysctl(t *testing.T) {
+func TestChartSetsTheUnprivilegedPortSysctlForAPortBelow1024(t *testing.T) {
 	objects := decode(t, render(t, helms["Helm 4"], "release", "--values", valuesFiles(t)["plain"], "--set", "config.http.address=:80"))
 	checkPodSecurity(t, objects)
 	require.Equal(t, []corev1.Sysctl{{Name: "net.ipv4.ip_unprivileged_port_start", Value: "0"}},

@@ -59,11 +59,11 @@ func TestEveryBooleanAndNumericHelmValueHasAnEffect(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// Suppose that the test sets "feature.enabled", and Helm complains that "feature.host" is missing. This error
-				// proves that the setting has an effect. So search the error for just "feature".
+				// Changing "feature.enabled" can make Helm complain about a different value, such as a missing "feature.host".
+				// That also proves that the change has an effect, so search the error for "feature" rather than for the full path.
 				group := strings.TrimSuffix(path, ".enabled")
-				// If Helm fails and mentions the changed value, the chart has noticed the change, so the test passes. Look for
-				// both spellings of the path, because schema errors write "a.b" as "a/b".
+				// If Helm fails and its error names the changed setting, the chart has noticed the change, so the test passes.
+				// Look for both spellings of the setting's path, because schema errors write "a.b" as "a/b".
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
 				}
@@ -74,9 +74,9 @@ func TestEveryBooleanAndNumericHelmValueHasAnEffect(t *testing.T) {
 	require.Greater(t, cases, 50)
 }
 
-// flippedValues maps the path of each boolean or numeric chart value to the value to test. Booleans are inverted. Numbers
-// become 0, or 1 if values.yaml already has a 0. Values that are null in values.yaml are assumed to be numbers, except for
-// topologySpreadConstraints.
+// flippedValues returns a test input for each boolean or numeric option of the chart, by path. Booleans are inverted.
+// Numbers become 0, or 1 if values.yaml already has a 0. An option that is null in values.yaml counts as a number and
+// becomes 0, except for topologySpreadConstraints, which is left out.
 func flippedValues(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(chart + "/values.yaml")
@@ -376,8 +376,8 @@ func TestDefaultValuesGiveAHighlyAvailableDeployment(t *testing.T) {
 		// The container needs a memory limit, because coordsvc uses that limit to cap its heap.
 		require.False(t, d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().IsZero())
 		require.Len(t, d.Spec.Template.Spec.TopologySpreadConstraints, 2)
-		// A rollout must let gRPC clients find the new Pod before it stops the next one. After the drain delay, clients may
-		// need 30 seconds to query DNS again. The DNS response can be another 5 seconds old.
+		// minReadySeconds must give gRPC clients time to find the new Pod before the next old Pod stops. That takes the drain
+		// delay, plus 30 seconds until a client queries DNS again, plus 5 seconds for a cached DNS record to expire.
 		require.Equal(t, time.Duration(d.Spec.MinReadySeconds)*time.Second, settingsOf(t, objects, d).Shutdown.DrainDelay+35*time.Second)
 		require.Equal(t, "0", d.Spec.Strategy.RollingUpdate.MaxUnavailable.String())
 	}
