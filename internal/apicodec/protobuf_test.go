@@ -111,7 +111,7 @@ func TestCodecWritesTheSameBytesAsProtobufGo(t *testing.T) {
 	requireSameAsProtobuf(t, all)
 }
 
-func TestEncodedResponseIncludesTheExplanationField(t *testing.T) {
+func TestProtobufAndJSONEncodersKeepTheExplanationOfACoordinatorResult(t *testing.T) {
 	m := &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{
 		{Key: "orders", Explanation: &coordsvcv1.Explanation{Finding: "NO_LEADER", Partition: &coordsvcv1.KeyPartition{Replicas: []int32{2, 1}}}},
 	}}
