@@ -173,9 +173,11 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 	require.ErrorContains(t, readClientFile(t, "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=ssl\nssl.ca.location="+dir), "/00000008.0: is larger than 8 MiB together")
 }
 
-// requireLinearTime checks that parsing takes linear time: it compares the CPU time for one large input with that for 32
-// small ones of the same total size. Unlike a fixed time limit, this also works on a busy machine. The callback returns
-// the settings for an input of a given size. The result is the error from parsing the large input.
+// requireLinearTime checks that parsing takes linear time. It compares the CPU time for one large input with that for 32
+// small ones of the same total size. Unlike a fixed time limit, this also works on a busy machine.
+//
+// settings(size) must return an input of the given size. The large input has size n/8, or n under "make test-full-size".
+// The result is the error from parsing the large input.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (

@@ -198,7 +198,7 @@ func TestLoggerDropsLinesWhileItsOutputIsBlockedAndReportsHowMany(t *testing.T) 
 	}
 }
 
-func TestBrieflyBlockedLogOutputLosesNoLines(t *testing.T) {
+func TestLogLosesNoLinesIfItsWriterBlocksBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := &blockedWriter{resume: make(chan struct{})}
 		log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "info", Format: "text"})
