@@ -176,7 +176,8 @@ func TestJWTsWithUnknownKeyIDsDoNotEachTriggerAJWKSFetch(t *testing.T) {
 	require.EqualValues(t, 1, i.fetches.Load())
 }
 
-// While a fetch of the keys hangs, at most maxWaiting unauthenticated calls may wait for it. Further calls fail at once.
+// While a fetch of the JWKS hangs, at most maxWaiting calls may wait for the keys to verify their tokens. Further calls
+// fail at once.
 func TestOnlyALimitedNumberOfCallsWaitForAHungJWKSFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
@@ -325,9 +326,9 @@ func TestInvalidOIDCSettingsAreRejected(t *testing.T) {
 	require.NoError(t, err, "an issuer on localhost may use plain HTTP")
 }
 
-// FuzzJWTs checks that a random token is rejected unless the issuer has signed it. It also signs random
-// claims with the issuer's key. Such a token must be rejected unless it is unexpired, has a subject, and
-// names the right issuer and audience.
+// FuzzJWTs checks that a random token is rejected unless the issuer has signed it. The test also makes tokens by signing
+// random claims with the issuer's key. Such a token must be rejected unless it is unexpired, has a subject, and names the
+// right issuer and audience.
 func FuzzJWTs(f *testing.F) {
 	i := newIssuer(f, false)
 	key := newKey(f, "1", jose.ES256)

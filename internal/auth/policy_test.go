@@ -77,7 +77,7 @@ func TestPolicyAllowsAClientOnlyTheKeyTypesAndPrefixesInItsRules(t *testing.T) {
 }
 
 // The policy matches a client certificate by the same rules as auth.allowed-subjects does.
-func TestPolicyMatchesCertificatesByCommonNameDNSNameOrSPIFFEID(t *testing.T) {
+func TestPolicyMatchesClientCertificatesByCommonNameOrSAN(t *testing.T) {
 	p, err := parsePolicy([]byte("rules:\n  - callers: ['cert:Orders.Example', 'cert:Pay*', 'cert:spiffe://prod.example/Ops']\n    prefixes: ['']\n"), nil)
 	require.NoError(t, err)
 
