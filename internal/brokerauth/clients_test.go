@@ -114,7 +114,7 @@ func TestSSLEnabledProtocolsPropertyLimitsTheTLSVersion(t *testing.T) {
 }
 
 // The client presents the certificate from the CA that the broker asks for, regardless of the order in the keystore.
-func TestClientPicksTheKeystoreEntryWhoseCATheBrokerAccepts(t *testing.T) {
+func TestClientPicksTheKeystoreCertificateWhoseIssuerTheBrokerTrusts(t *testing.T) {
 	f := newTestDir(t)
 	ca := kafkatest.NewAuthority(t, "brokers")
 	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {

@@ -48,7 +48,8 @@ func newRotatingEndpoint(t *testing.T, beforeResponse func(token string)) *rotat
 // URL. Without the random path, a test could inherit the tokens of an earlier test whose server had the same port.
 func uniqueURL(server *httptest.Server) string { return server.URL + "/" + rand.Text() }
 
-// cluster returns the token source for a new cluster that uses this endpoint and reads its refresh token from the file.
+// cluster returns a new token source, like the one that coordsvc has for each Kafka cluster. It uses this endpoint, and
+// reads its refresh token from the file.
 func (e *rotatingEndpoint) cluster(t *testing.T, scope, file string) *tokens {
 	t.Helper()
 	return startTokens(t, &config.KafkaOAuth{TokenEndpointURL: e.url, ClientID: "orders", Scope: scope, RefreshTokenFile: file}, noLog)

@@ -396,7 +396,7 @@ func TestErrorsHideSecretsInTheQueryStringOfTheTokenEndpointURL(t *testing.T) {
 	endpoint.Close()
 }
 
-func TestUnreachableAWSSTSIsReportedAsAnAuthServiceOutage(t *testing.T) {
+func TestUnreachableSTSEndpointIsReportedAsAnAuthServiceOutage(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_STS", "http://"+kafkatest.ReserveAddr(t))
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	aws := config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}
