@@ -116,7 +116,7 @@ func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 	}
 }
 
-func TestKeytabKeyCanBeUsedUnderADifferentVersionNumber(t *testing.T) {
+func TestKeytabReturnsTheSameKeyAfterItsKVNOIsOverridden(t *testing.T) {
 	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
 	require.NoError(t, err)
 	name := types.PrincipalName{NameString: []string{"app"}}
