@@ -92,7 +92,7 @@ func TestUnknownAWSProfileIsRejected(t *testing.T) {
 }
 
 // The output of a credential_process contains secrets, so errors must not include it.
-func TestCredentialProcessSuppliesKeysWithoutLeakingThemInErrors(t *testing.T) {
+func TestAWSCredentialProcessIsUsedAndItsSecretsStayOutOfErrors(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("the AWS SDK runs a credential_process with sh")
 	}
@@ -211,7 +211,7 @@ func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 
 // coordsvc reads the AWS region from a broker's host name. A bootstrap address may be a custom DNS name that contains no
 // region, so a login there reuses the first region that coordsvc saw.
-func TestIAMLoginReusesTheFirstRegionSeenIfAHostNameHasNone(t *testing.T) {
+func TestIAMLoginToAHostNameWithoutARegionUsesTheRegionOfAnEarlierHost(t *testing.T) {
 	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
