@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestMessagesNameASettingAsItIsSpelledInThePropertiesOrJAASFile(t *testing.T) {
+func TestSettingsAreReportedByTheirNamesInThePropertiesOrJAASFile(t *testing.T) {
 	const kerberos = `com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="/k" principal="app";`
 	stores := writeProperties(t, "SASL_SSL", "ssl.keystore.location=/k.p12\nssl.truststore.location=/t.p12\nssl.protocol=TLSv1.2\n")
 	librdkafka := writeProperties(t, "SASL_SSL", "ssl.certificate.location=/c.pem\nssl.key.location=/k.pem\nssl.ca.location=/ca.pem\n")

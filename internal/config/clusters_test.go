@@ -110,7 +110,7 @@ func TestLoadSkipsClustersWhenToldToIgnoreKafkaSettings(t *testing.T) {
 	require.Empty(t, loaded.Clusters())
 }
 
-func TestFlagsOverrideTheSettingsOfANamedCluster(t *testing.T) {
+func TestFlagsOverrideTheConfigFileSettingsOfTheSelectedCluster(t *testing.T) {
 	flags := NewFlags("kafka")
 	parser, err := kong.New(&struct {
 		Flags any `embed:""`
@@ -173,9 +173,9 @@ func TestClusterInheritsTheDefaultPasswordOnlyWithTheDefaultUsername(t *testing.
 	require.NotContains(t, err.Error(), "hunter")
 }
 
-// Suppose that cluster "a" uses PLAINTEXT:// addresses to opt out of the shared TLS and SASL settings. A user saves the
-// output of "coordsvc config -o yaml" as a settings file. The output must keep the prefix, or cluster "a" would inherit
-// those settings.
+// The output of "coordsvc config -o yaml" must keep the prefix PLAINTEXT://, because a user may save that output as a
+// settings file. Cluster "a" uses the prefix to opt out of the shared TLS and SASL settings, so without the prefix it
+// would inherit them.
 func TestPrintedConfigKeepsTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})

@@ -93,7 +93,7 @@ func TestKerberosSettingsAreReadFromPropertiesAndJAASFiles(t *testing.T) {
 	}
 }
 
-func TestNamedClusterInheritsKerberosSettingsUnlessItHasItsOwnLogin(t *testing.T) {
+func TestClusterInheritsTopLevelKerberosSettingsUnlessItHasItsOwnCredentials(t *testing.T) {
 	stray := writeProperties(t, "SASL_PLAINTEXT", "sasl.kerberos.service.name=b\nsasl.kerberos.keytab=/k\n")
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// YAML appends a line that is indented too far to the unquoted value above it. That line may be a secret, so it must be
-// hidden. A list that the user has wrapped between two entries must still be shown in full.
-func TestOverindentedLineIsHiddenButAWrappedListIsShown(t *testing.T) {
+// If a line is indented too far, YAML appends it to the unquoted value above. That line may be a secret, so coordsvc must
+// hide it when it prints the settings. A list that the user has wrapped between two entries must still be printed in full.
+func TestSecretOnAnOverindentedYAMLLineIsRedactedButAWrappedListIsNot(t *testing.T) {
 	const (
 		kafka    = "kafka:\n  brokers: a:1\n"
 		audience = kafka + "auth:\n  oidc:\n    issuer: https://a.example\n    audience:"
@@ -45,7 +45,7 @@ func TestOverindentedLineIsHiddenButAWrappedListIsShown(t *testing.T) {
 	}
 }
 
-func TestErrorForAnInvalidListDoesNotQuoteAnOverindentedLine(t *testing.T) {
+func TestBrokerListErrorDoesNotLeakASecretFromAnOverindentedYAMLLine(t *testing.T) {
 	for _, brokers := range []string{" a:1\n    hunter2\n", "\n  - a:1\n    hunter2\n"} {
 		_, err := Load(Sources{File: writeFile(t, "kafka:\n  brokers:"+brokers)})
 
