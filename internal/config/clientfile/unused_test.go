@@ -106,7 +106,7 @@ func TestEachUnsupportedSecurityConfigGetsOneWarning(t *testing.T) {
 	}
 }
 
-func TestHarmlessClientConfigsGetNoWarning(t *testing.T) {
+func TestClientPropertiesThatAreSafeToIgnoreCauseNoWarning(t *testing.T) {
 	for _, text := range []string{
 		plainLogin + `username="$ConnectionString" password="a\\\\b #" serviceName="kafka";` + `
 sasl.mechanisms=PLAIN
@@ -147,8 +147,8 @@ func TestConfigProviderErrorsDoNotLeakSecrets(t *testing.T) {
 	}
 }
 
-// A value that looks like a mistake, such as a password in quotes, must cause a warning. A real password can look like
-// anything, so coordsvc must still use the password exactly as Kafka's clients would read it.
+// A value that looks like a mistake, such as a password in quotes, must cause a warning. But coordsvc must not correct it,
+// because a real password can look like anything. It must read the value exactly as Kafka's clients would.
 func TestLikelyMistakesInAClientPropertiesFileCauseAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
