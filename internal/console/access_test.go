@@ -111,7 +111,7 @@ func TestConsoleRejectsTooManyKeysAndOversizedRequests(t *testing.T) {
 	c.get("lookup?keys="+strings.Repeat("k", 200<<10)).requireText(t, http.StatusRequestHeaderFieldsTooLarge, "The link is too long")
 }
 
-func TestPageThatWaitsForKafkaCountsTowardMaxCallsInFlight(t *testing.T) {
+func TestConsoleRequestCountsTowardMaxCallsInFlightWhileWaitingForKafka(t *testing.T) {
 	c := startAsOnCall(t, func(cfg *server.Config) { cfg.MaxCallsInFlight = 1 })
 	c.site.Slow.Lock()
 	answer := sync.OnceFunc(c.site.Slow.Unlock)
