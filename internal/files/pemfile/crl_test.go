@@ -191,8 +191,9 @@ func revocationCases() map[string]revocationCase {
 		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
-		// Here coordsvc is more lenient than OpenSSL. The certificate says that its CRL covers only some revocation reasons,
-		// so OpenSSL rejects the certificate. coordsvc accepts it, because the actual CRL covers all reasons.
+		// Here coordsvc is more lenient than OpenSSL. The certificate says that its CRL distribution point covers only some
+		// revocation reasons, whereas the CRL itself covers all of them. OpenSSL goes by the certificate, and rejects it for
+		// lack of a CRL for the other reasons. coordsvc goes by the CRL, and accepts the certificate.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }
