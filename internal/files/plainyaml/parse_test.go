@@ -40,7 +40,7 @@ func TestLineNumbersAreCorrectWithCRLFLineEndings(t *testing.T) {
 	require.Equal(t, 3, Line(pairs[0].Key))
 }
 
-func TestUnquotedAddressWithAPortIsAStringInAYAMLFlowSequence(t *testing.T) {
+func TestUnquotedHostPortInFlowSequenceParsesAsString(t *testing.T) {
 	for text, want := range map[string][]string{
 		"a: {b: [kafka-1:9092, größe:1, 'c:2', d]}": {"kafka-1:9092", "größe:1", "c:2", "d"},
 		"a:\n  b: [kafka-1:9092, d]":                {"kafka-1:9092", "d"},
