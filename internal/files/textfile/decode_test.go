@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// inAllEncodings returns the text in several encodings and with several line endings. Each map key describes its variant.
-// The tests treat an encoding as unsupported if its key contains "without" (UTF-16 without a BOM) or "32" (UTF-32).
+// inAllEncodings returns the text in several encodings and with several line endings, keyed by a description. The tests
+// recognize the unsupported encodings by a word in that description: "without" for UTF-16 without a BOM, "32" for UTF-32.
 func inAllEncodings(t *testing.T, text string) map[string][]byte {
 	t.Helper()
 	encode := func(endian unicode.Endianness, mark unicode.BOMPolicy) []byte {
