@@ -66,8 +66,8 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 	require.Equal(t, 1, strings.Count(r.log.String(), "a CA certificate has expired"), "the server must warn about the expired CA at startup")
 }
 
-// Clients retry, and anybody can connect, so the server logs each known cause of failure at info level at most once per
-// minute. Repeated failures, and those without a known cause, such as EOF, are logged at debug level.
+// Handshakes can fail very often, because clients retry and anybody can connect. So the server logs each known cause at
+// info level at most once per minute. It logs repeats, and failures without a known cause (such as EOF), at debug level.
 func TestFailedTLSHandshakesDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRESTHintAdvisesStrippingLineEndingsFromKeysInAPOSTBody(t *testing.T) {
+func TestKeyWithATrailingNewlineInARequestBodyGetsAHintToStripIt(t *testing.T) {
 	const advice = " has a line end; coordsvc looks up the keys as they are; strip the line ends, and send each line as a separate string"
 	plain := slices.Repeat([]string{"orders"}, 100)
 

@@ -30,8 +30,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// blockingService returns a service whose GetCoordinator blocks until the test ends or calls the returned function.
-// Each GetCoordinator call sends a value on the returned channel when it arrives.
+// blockingService returns a service whose GetCoordinator blocks until open is called, the call is canceled, or the test
+// ends. Each GetCoordinator call sends a value on the returned channel when it arrives.
 func blockingService(t *testing.T) (svc *fakeService, inside chan struct{}, open func()) {
 	t.Helper()
 	gate, once := make(chan struct{}), sync.Once{}
@@ -270,7 +270,8 @@ func TestLargeRequestsAreRefusedNearTheMemoryLimitButSmallOnesSucceed(t *testing
 	require.Equal(t, "1", got.header.Get("Retry-After"))
 	full(requireStatus(t, got, "OVERLOADED"))
 
-	// The Content-Length header is enough for the server to refuse a call, before the body is sent.
+	// The Content-Length header announces more bytes than the server has room for. So the server must refuse the call before
+	// the body is sent.
 	c, err := net.Dial("tcp", r.HTTPAddr().String())
 	require.NoError(t, err)
 	defer c.Close()

@@ -125,7 +125,7 @@ func neverEnding(t *testing.T) io.Reader {
 	return body
 }
 
-// failingTwice returns a service whose first two GetCoordinator calls fail with a retriable error, and a call counter.
+// failingTwice returns a service and a counter of its GetCoordinator calls. The first two fail with a retriable error.
 func failingTwice() (svc *fakeService, calls *atomic.Int32) {
 	calls = new(atomic.Int32)
 	return &fakeService{get: func(_ context.Context, request *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {

@@ -87,7 +87,7 @@ func (s *stallingServer) requireAllFree(t *testing.T, calls int) {
 	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
 }
 
-func TestCallsToAStalledClusterLeaveMemoryForOtherClusters(t *testing.T) {
+func TestCallsToAStalledClusterCannotUseUpTheMemoryThatOtherClustersNeed(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
 	require.Equal(t, "CLUSTER_MEMORY", causeOf(refusal.Err()))
