@@ -104,8 +104,8 @@ func TestTraceExportErrorNamesTheProxyEnvironmentVariable(t *testing.T) {
 	require.ErrorContains(t, err, "in HTTP_PROXY cannot be used")
 }
 
-// People often write OTEL_EXPORTER_OTLP_HEADERS as "Name: value" instead of "Name=value". The OpenTelemetry SDK would drop
-// such a header, and log it together with its secret.
+// People often write OTEL_EXPORTER_OTLP_HEADERS as "Name: value" instead of "Name=value". coordsvc must accept both. On
+// its own, the OpenTelemetry SDK drops a "Name: value" header, and logs it together with its secret.
 func TestOTLPHeadersEnvVarAcceptsAColonInsteadOfAnEqualsSign(t *testing.T) {
 	var got http.Header
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

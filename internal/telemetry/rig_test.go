@@ -141,7 +141,8 @@ func (r *rig) do(t testing.TB, method string, at net.Addr, target string, header
 }
 
 // scraped maps each series of one /metrics scrape to its value. A key is the metric name with its labels, such as
-// coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"}. For a bucket, the upper bound is appended.
+// coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"}. For a histogram bucket, the upper bound is
+// appended to the key instead of being an "le" label, as in name_bucket{code="OK"}0.5.
 type scraped map[string]float64
 
 // scrape fetches and parses /metrics. For a histogram, it returns the _count, _sum and _bucket series.

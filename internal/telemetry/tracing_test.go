@@ -84,7 +84,7 @@ const (
 	findMethod = "coordsvc.v1.CoordinatorService/FindCoordinators"
 )
 
-func TestTracedCallHasSpansForTheCallTheBatchAndTheKafkaRequest(t *testing.T) {
+func TestTraceOfALookupHasNestedSpansDownToTheKafkaRequest(t *testing.T) {
 	for _, protocol := range []string{telemetry.GRPC, telemetry.REST} {
 		t.Run(protocol, func(t *testing.T) {
 			k := newSpanRecorder(t, 0) // with a ratio of 0, only calls with a sampled traceparent are traced
@@ -289,7 +289,8 @@ func TestSpansAreExportedToAnOTLPCollector(t *testing.T) {
 
 func TestUnresponsiveCollectorBlocksNeitherCallsNorShutdown(t *testing.T) {
 	t.Cleanup(func() { // registered first, so it runs after all other cleanups
-		// The SDK discards the remaining spans in a background goroutine, which can take a while on a busy machine.
+		// Retry the leak check, because the SDK discards the remaining spans in a background goroutine, which can take a while
+		// to exit on a busy machine.
 		err := goleak.Find() // reports leaked goroutines, after waiting briefly for them to exit
 		for tries := 0; err != nil && tries < 20; tries++ {
 			err = goleak.Find()
