@@ -59,7 +59,7 @@ func TestInMemoryNetworkRefusesDialsToAnAddressWithoutAListener(t *testing.T) {
 	require.ErrorIs(t, err, net.ErrClosed)
 }
 
-func TestDialToASilentAddressBlocksUntilTheContextDeadline(t *testing.T) {
+func TestDialToAnUnresponsiveAddressBlocksUntilTheContextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := NewNetwork()
 		network.SetSilent("broker:9092", true)

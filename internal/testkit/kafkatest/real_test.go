@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Brokers with two Kafka versions in one cluster return the same coordinators. One broker is paused and
-// resumed. After that broker is killed, it is no longer returned as a coordinator. It can then restart on
-// the same port with a newer version.
+// The test starts a cluster with two Kafka versions, and checks that all brokers return the same coordinators. It then
+// pauses, resumes and kills one broker, which must stop being returned as a coordinator. Finally, it restarts that broker
+// on the same port with a newer version.
 func TestKafkaClusterWithMixedVersionsSurvivesABrokerKillAndUpgrade(t *testing.T) {
 	RequireReal(t, "2.8.2", "3.7.2")
 	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, Partitions: FewPartitions, SessionTimeout: 3 * time.Second})
