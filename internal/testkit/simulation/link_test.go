@@ -15,11 +15,11 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - Allow 5*3 dials for each connection that the pool may open in parallel. If a connection keeps failing, the backoff
-//     (at least 80, 160, 320 and 640 ms) allows at most 5 attempts in a second. Negotiating API versions can take 3 dials
-//     per attempt.
-//   - Allow dials to replace the lookup connections that were closed in the last second (lostConnections).
-//   - Allow a flat 15 dials, to replace connections that fail during metadata refreshes and pings.
+//   - 15 dials for each connection that the pool may have to one broker. The backoff (at least 80, 160, 320 and 640 ms)
+//     limits a failing connection to 5 attempts in a second, and each attempt can take 3 dials to negotiate API
+//     versions.
+//   - The dials to replace lostConnections, the number of lookup connections closed in the last second.
+//   - A flat 15 dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lostConnections int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {

@@ -236,7 +236,8 @@ func (p *plan) cluster(r *rand.Rand) {
 	}
 }
 
-// newGeneration chooses the behavior of a Kafka version, and returns a function that creates brokers of that version.
+// newGeneration makes up a Kafka version with random behavior, and returns a function that creates brokers
+// of that version.
 func newGeneration(r *rand.Rand) func(*rand.Rand) *brokerPlan {
 	highest := kafkawire.Version(r.IntN(7))
 	if odds(r, 0.4) {

@@ -74,8 +74,8 @@ func (p *plan) headline() string {
 	return fmt.Sprintf("seed %d fails; replay it with\n\tgo test ./internal/testkit/simulation -run TestSimulation -seed=%d -v", p.seed, p.seed)
 }
 
-// watchdog crashes the process with all stack traces if a run doesn't finish. Call it outside the synctest bubble, because
-// it needs real time. Simulated time stops when a goroutine spins, or waits for a mutex whose holder is sleeping.
+// watchdog crashes the process with all stack traces if a run doesn't finish. Call it outside the synctest bubble, so that
+// it uses real time. The simulated clock stops if a goroutine spins, or waits for a mutex whose holder is sleeping.
 func watchdog(p *plan) (stop func()) {
 	const (
 		tick    = 50 * time.Millisecond

@@ -143,9 +143,8 @@ func (w *world) checkBounds() {
 		}
 	}
 	s := w.cluster.Stats()
-	// Suppose that the queue for connections is full, with MaxWaiters callers. The single metadata refresh may still join
-	// it. So may a caller that received an unusable connection and needs another. The formula therefore adds 1 for the
-	// refresh, and 1 for each possible connection to each broker.
+	// The queue may exceed MaxWaiters, because two kinds of waiters may join it even when it is full: the single metadata
+	// refresh, and callers that were handed a broken connection (at most one per connection).
 	if most := w.plan.pool.MaxWaiters + 1 + limit*len(w.plan.brokers); s.Waiting > most || s.Waiting < 0 {
 		w.violate("%d wait for a connection; %d may", s.Waiting, most)
 	}
