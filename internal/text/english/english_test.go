@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEnglishHelpersAddThousandsSeparatorsPluralsAndConjunctions(t *testing.T) {
+func TestNumbersPluralsAndListsAreFormattedInEnglish(t *testing.T) {
 	for want, got := range map[string]string{
 		"0": Number(0), "999": Number(999), "1,000": Number(1000), "12,345": Number(12345), "1,234,567": Number(1234567),
 		"0 groups": Count(0, "group"), "1 group": Count(1, "group"), "1,012 groups": Count(1012, "group"),
