@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPasswordsAreNotMistakenForSettingNames(t *testing.T) {
+func TestRedactionTellsSettingNamesFromPasswords(t *testing.T) {
 	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "kafkaOAuthSecret", "KAFKA_1_USER", "db1.password", "größe"} {
 		require.True(t, IsName(name), name)
 	}
@@ -20,7 +20,7 @@ func TestPasswordsAreNotMistakenForSettingNames(t *testing.T) {
 	}
 }
 
-func TestOrdinaryValuesAreNotMistakenForRandomSecrets(t *testing.T) {
+func TestOrdinaryConfigValuesDoNotLookLikeGeneratedSecrets(t *testing.T) {
 	for _, value := range []string{
 		"SCRAM-SHA-1024", "scramSha512", "kafka01,kafka02", "b-1.demo.a1b2c3d4.kafka.example", "1h30m", "TLSv1.1", "com.example.MyOAuthBearerLoginCallbackHandler",
 	} {
