@@ -32,7 +32,7 @@ func TestEncodingIntoALargeEnoughBufferAllocatesNothing(t *testing.T) {
 }
 
 // Decoding a FindCoordinator response takes at most eight allocations, even if it contains 100,000 coordinators.
-func TestDecodingAllocatesLittle(t *testing.T) {
+func TestDecodingAFindCoordinatorResponseAllocatesLittle(t *testing.T) {
 	for v := FirstBatched; v <= Supported(APIKeyFindCoordinator).Max; v++ {
 		for _, rows := range []int{0, 1, 50, 10_000, 100_000} {
 			body := batchResponseBody(t, rows, v)

@@ -35,7 +35,7 @@ func TestDecodingALargeMetadataResponseAllocatesLittle(t *testing.T) {
 
 // DecodeBrokers must not copy the whole Metadata response. coordsvc pings brokers with Metadata requests, and before Kafka
 // 0.10 the response always lists all topics, so a copy would double the memory that each ping needs.
-func TestDecodingOnlyTheBrokersOfMetadataAllocatesLittle(t *testing.T) {
+func TestReadingOnlyTheBrokerListFromAMetadataResponseAllocatesLittle(t *testing.T) {
 	m, _ := largeMetadata(t, 5_000)
 	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
 	body, err := m.Encode(nil, 0)
@@ -66,10 +66,10 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// In a large message, the decoder cuts many small slices out of one block of memory. A new block holds a
-// quarter as many elements as have been decoded so far. The block is smaller if the rest of the message is
-// too short to fill it. Each case decodes a one-element slice, and counts the unused elements. For example,
-// 400 earlier elements give a block of 100, with 99 unused.
+// In a large message, many small slices share one preallocated block of memory. A new block has room for a quarter as many
+// elements as have been decoded so far, or fewer if the rest of the message is too short to fill it. Each case decodes a
+// one-element slice, and checks how much of the new block is still free. For example, 400 earlier elements give a block of
+// 100, with 99 free.
 func TestDecoderLimitsHowMuchMemoryItPreallocates(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

@@ -73,7 +73,7 @@ func TestDecodeRejectsMalformedBodies(t *testing.T) {
 }
 
 // Decode must accept a body that departs from the schema in a harmless way, or that contains data that this package skips.
-func TestDecodeAcceptsHarmlessSchemaDeviationsAndUnusedFields(t *testing.T) {
+func TestDecoderToleratesUnexpectedNullsAndUnusedFields(t *testing.T) {
 	missing := Coordinator{NodeID: NoNode, Port: -1, ErrorCode: ErrCoordinatorNotAvailable}
 	for name, c := range map[string]struct {
 		got, want Request

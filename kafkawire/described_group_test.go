@@ -29,7 +29,8 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	}
 
 	for i, g := range m.Groups {
-		// Except in DescribeGroups, the decoder returns an Assignment even if the members own nothing. So add an empty one.
+		// For every API except DescribeGroups, the decoder gives a group an Assignment even if its members own nothing. Add an
+		// empty Assignment here, so that the response equals its decoded copy.
 		if !classic && len(g.Members) > 0 {
 			m.Groups[i].Assignment = &GroupAssignment{Members: make([]MemberAssignment, len(g.Members))}
 		}
@@ -54,8 +55,8 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	}[key]
 }
 
-// withoutAssignments clears the Assignment of each group in m, so that messages can be compared. An Assignment is only a
-// summary, and may change when it is encoded and decoded again.
+// withoutAssignments clears the Assignment of each group in m, so that messages can be compared. The decoder computes an
+// Assignment from the members' subscriptions and assignments, so it may differ after encoding and decoding again.
 func withoutAssignments(m Request) Request {
 	if value := reflect.ValueOf(m).Elem(); value.CanConvert(reflect.TypeFor[describedGroups]()) {
 		groups := value.FieldByName("Groups").Interface().([]DescribedGroup)
@@ -87,7 +88,8 @@ func groupsResponseToKmsg(m Request, initStruct func(reflect.Value)) kmsgMessage
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
 	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)
 
-	// Use reflection, because kmsg has a separate type for each API. The values from m overwrite those from initStruct.
+	// Use reflection, because kmsg has a separate type for each API. set initializes a kmsg struct with initStruct, and then
+	// overwrites the given fields with values taken from m. It skips fields that the struct doesn't have.
 	set := func(s reflect.Value, fields map[string]any) {
 		initStruct(s)
 		for name, value := range fields {

@@ -49,7 +49,7 @@ func TestDecodeSummarizesTheAssignmentOfAClassicGroup(t *testing.T) {
 	}
 }
 
-func TestDecodeDetectsMismatchedSubscriptionsInAClassicGroup(t *testing.T) {
+func TestDecodeDetectsClassicGroupMembersThatSubscribeToDifferentTopics(t *testing.T) {
 	member := func(assigned string, topics ...string) kmsg.DescribeGroupsResponseGroupMember {
 		assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: assigned, Partitions: []int32{0}}, {Topic: "unused"}}}
 		return kmsg.DescribeGroupsResponseGroupMember{

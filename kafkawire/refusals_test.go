@@ -84,7 +84,7 @@ func TestEncodeRejectsInvalidMessagesBeforeWritingAnything(t *testing.T) {
 	}
 }
 
-func TestEncodeAcceptsUnusualButValidMessagesSuchAsEmptyListsAndTheLongestKey(t *testing.T) {
+func TestEncodeAcceptsValidEdgeCases(t *testing.T) {
 	cluster := ""
 	for name, c := range map[string]struct {
 		message Request
@@ -112,8 +112,9 @@ func TestEncodeAcceptsUnusualButValidMessagesSuchAsEmptyListsAndTheLongestKey(t 
 	}
 }
 
-// A Metadata request can ask for all topics, no topics or a list of topics. Only v0 has no way to ask for no topics.
-func TestMetadataRequestForAllSomeOrNoTopicsSurvivesARoundTrip(t *testing.T) {
+// A Metadata request can ask for all topics, for a list of topics, or for none. The exception is v0, which can't ask for
+// none, because there an empty list means all topics.
+func TestTopicSelectionInAMetadataRequestSurvivesARoundTrip(t *testing.T) {
 	for v := Version(0); v <= Supported(APIKeyMetadata).Max; v++ {
 		for _, want := range []MetadataRequest{
 			{AllTopics: true, AllowAutoTopicCreation: true},
