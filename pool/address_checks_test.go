@@ -68,9 +68,9 @@ func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 	})
 }
 
-// Kafka 0.9 never answers ApiVersions, so a hung broker looks like a very old one. Here, a host name has two
-// hung IP addresses and a healthy one. Despite the silence of the first two, the pool must still negotiate
-// versions with the third.
+// Kafka 0.9 never answers ApiVersions, so a hung broker can be mistaken for one that is too old to negotiate versions.
+// Here, a host name has two hung IP addresses and a healthy one. The pool must not conclude from the first two that the
+// broker is that old, and must still negotiate versions with the third.
 func TestPoolNegotiatesAPIVersionsEvenIfSomeIPAddressesOfTheHostHang(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		startHungBroker(t, network, "10.0.0.1")
@@ -102,8 +102,8 @@ func TestDialFallsBackQuicklyFromHungIPv6AddressesToIPv4(t *testing.T) {
 	})
 }
 
-// A host name has two IP addresses, of a hung broker and of a healthy one. The DNS server swaps their order in each
-// response. The pool must still reach the healthy broker.
+// A host name resolves to two IP addresses: one leads to a hung broker, the other to a healthy one. The DNS server swaps
+// their order in each response. The pool must still reach the healthy broker.
 func TestDialSkipsAHungIPAddressWithRoundRobinDNS(t *testing.T) {
 	for first := range int64(2) {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {

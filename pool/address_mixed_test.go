@@ -48,9 +48,9 @@ func oneTopic(name string, id byte) []kafkawire.MetadataTopic {
 	return []kafkawire.MetadataTopic{{Name: name, TopicID: [16]byte{id}}}
 }
 
-// Two bootstrap addresses list entirely different broker addresses. They could be two clusters, or two listeners of one
-// cluster. Cluster ids can't settle this here: they are missing, or equal, as in a cloned cluster. So the pool compares
-// the advertised listeners, node ids and topics.
+// The brokers at two bootstrap addresses return entirely different broker addresses. That could mean two clusters, or two
+// listeners of one cluster. The cluster ids don't help here, because they are either missing or equal (as in a cloned
+// cluster). So the pool compares the advertised listeners, node ids and topics.
 func TestPoolDetectsWhetherBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	const (
 		both   = "IN://east:9092, OUT://WEST:9092"
@@ -117,7 +117,7 @@ func TestBrokersThatBrieflyDisagreeOnANewTopicAreNotMistakenForTwoClusters(t *te
 	})
 }
 
-func TestPoolStopsWarningAboutMixedClustersOnceOnlyOneRemains(t *testing.T) {
+func TestPoolClearsItsWarningWhenBootstrapBrokersNoLongerSpanTwoClusters(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

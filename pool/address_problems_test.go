@@ -302,7 +302,7 @@ func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestPoolSuspectsAHungBrokerOnlyIfDialsTimeOut(t *testing.T) {
+func TestProblemMessageSaysABrokerMayBeHungOnlyIfDialsTimeOut(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))
@@ -323,7 +323,7 @@ func TestPoolSuspectsAHungBrokerOnlyIfDialsTimeOut(t *testing.T) {
 	}
 }
 
-func TestPeriodicBootstrapCheckDetectsAnAddressOfAnotherCluster(t *testing.T) {
+func TestPeriodicCheckDetectsBootstrapBrokersFromDifferentClusters(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Hangup)

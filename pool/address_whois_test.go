@@ -11,8 +11,8 @@ import (
 )
 
 // brokersDenyingConfigs starts three brokers that deny DescribeConfigs, the pool's first choice for learning a broker's
-// node id. The pool can fall back on OffsetFetch, which succeeds only at a group's coordinator. The callback chooses each
-// OffsetFetch error code, from the ids of the responding broker and the group's coordinator.
+// node id. The pool can fall back on OffsetFetch, which succeeds only at a group's coordinator. For each OffsetFetch
+// request, the callback gets the ids of the responding broker and of the group's coordinator, and returns the error code.
 func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
 	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)
@@ -91,9 +91,10 @@ func TestPoolDetectsSwappedBrokerAddressesEvenIfDescribeConfigsIsDenied(t *testi
 	}
 }
 
-func TestCoordinatorMovesDoNotTriggerFalseAddressWarnings(t *testing.T) {
-	// Suppose that a group has just moved from broker 1 to broker 2. Only the coordinator should answer OffsetFetch for the
-	// group, but broker 1 still does. The pool could therefore mistake broker 1 for broker 2.
+func TestCoordinatorChangeIsNotMistakenForAWrongBrokerAddress(t *testing.T) {
+	// The pool can identify a broker by the groups that it serves, because only a group's coordinator should answer
+	// OffsetFetch. Suppose that a group has just moved from broker 1 to broker 2, but broker 1 still answers for it. The
+	// pool could then mistake broker 1 for broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

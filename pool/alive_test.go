@@ -98,7 +98,7 @@ func TestReconnectFailsWhenTheAddressNowLeadsToAnotherBroker(t *testing.T) {
 	})
 }
 
-func TestPoolBacksOffAfterADescribeConfigsRequestIsLost(t *testing.T) {
+func TestPoolStopsSendingDescribeConfigsForAWhileAfterARequestIsLost(t *testing.T) {
 	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial

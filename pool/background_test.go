@@ -184,7 +184,7 @@ func TestBrokerWithoutApiVersionsIsPingedWithMetadata(t *testing.T) {
 	})
 }
 
-func TestLogSaysToStartKafkaOnlyWhenAllBrokersAreDown(t *testing.T) {
+func TestAdviceToStartKafkaIsLoggedOnlyIfAllBrokersAreDown(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		var log testenv.Buffer

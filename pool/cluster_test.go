@@ -316,7 +316,7 @@ func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 }
 
 // A waiting caller gets the first connection that becomes free, even if the pool has started a dial for that caller.
-func TestPoolHandsOutAReleasedConnectionInsteadOfWaitingForADial(t *testing.T) {
+func TestAcquireTakesTheFirstFreeConnectionWithoutWaitingForItsDial(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -423,8 +423,8 @@ func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int 
 	for range lookups {
 		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
-		// Spread the lookups over time. The pool sometimes takes a millisecond to check that the stub's idle connection is
-		// open. Lookups during that check go to other brokers.
+		// The pool sometimes checks that the stub's idle connection is still open. That can take a millisecond, and meanwhile
+		// lookups go to other brokers. Pause between lookups, so that one check can't divert many of them.
 		time.Sleep(10 * time.Millisecond)
 	}
 
@@ -475,7 +475,7 @@ func TestUnresponsiveBrokerIsAvoidedUntilItRecovers(t *testing.T) {
 }
 
 // The pool normally avoids a broker after a timeout. If there is no other broker, the next lookup must still go to it.
-func TestSoleBrokerServesTheNextLookupAfterATimeout(t *testing.T) {
+func TestPoolKeepsUsingABrokerThatTimedOutIfThereIsNoOtherBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -518,7 +518,7 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 
 // A broker restart makes four lookups fail at once. The pool must count them as one failure, or it would avoid the broker
 // for too long. Half a second later, the broker must get its usual share of the lookups again.
-func TestRestartedBrokerIsSoonUsedAgainDespiteSeveralFailedLookups(t *testing.T) {
+func TestPoolSoonReusesABrokerAfterItsRestartMadeSeveralLookupsFail(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -659,7 +659,7 @@ func TestLookupsSucceedAfterTheBrokerClosesIdleConnections(t *testing.T) {
 
 // The broker sends an extra response while the connection is idle. The next caller must not mistake it for its own
 // response.
-func TestIdleConnectionThatReceivesDataIsReplaced(t *testing.T) {
+func TestIdleConnectionIsReplacedIfTheBrokerSendsUnexpectedData(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		idle, wrote := make(chan struct{}), make(chan struct{})
@@ -706,7 +706,8 @@ func TestConnectionIsClosedAfterMaxIdleTimeOrMaxLifetime(t *testing.T) {
 	})
 }
 
-// A busy connection may never be idle, so the pool also checks its age when a caller releases it.
+// The pool closes idle connections that have passed their maximum lifetime. But a connection in constant use would escape
+// that check, so the pool also checks a connection's age when a caller releases it.
 func TestConnectionPastMaxLifetimeIsClosedOnRelease(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

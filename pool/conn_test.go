@@ -349,9 +349,9 @@ func TestRequestIsNotSentIfTheBrokerDoesNotSupportItsVersion(t *testing.T) {
 	})
 }
 
-// Kafka 0.8.2 responds to a failed lookup with correlation id 0. The pool can match such a response to its request only if
-// no other request is in flight.
-func TestPoolToleratesTheCorrelationIDBugInOldKafka(t *testing.T) {
+// When a lookup fails, Kafka 0.8.2 wrongly sets the response's correlation id to 0. The pool can match such a response to
+// its request only if no other request is in flight.
+func TestPoolToleratesAWrongCorrelationIDFromVeryOldBrokers(t *testing.T) {
 	zero := func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) }
 	for name, test := range map[string]struct {
 		requests int
@@ -392,7 +392,7 @@ func respondTwice(r *kafkatest.Request) {
 
 // The broker sends its ApiVersions response twice. The pool must not use the connection, and must not redial for each
 // caller.
-func TestDialsFailAndBackOffWhenExtraBytesFollowTheApiVersionsResponse(t *testing.T) {
+func TestPoolBacksOffFromABrokerThatSendsItsApiVersionsResponseTwice(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(kafkawire.APIKeyAPIVersions, respondTwice)

@@ -43,10 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// Suppose that broker 3 stops and disappears from Metadata, while the bootstrap address keeps responding. For all the pool
-// knows, that address could be broker 3, alive but cut off from the cluster. In fact, the address leads to broker 1. Fresh
-// Metadata from the address must settle this, so that [Cluster.CutOff] reports nothing.
-func TestStoppedBrokerIsNotMistakenForANetworkPartition(t *testing.T) {
+// When broker 3 stops and disappears from Metadata, [Cluster.CutOff] must report nothing. The bootstrap address here is an
+// alias that still responds. It leads to broker 1, but until the pool learns that, it could be broker 3.
+func TestStoppedBrokerIsNotReportedAsCutOffFromTheCluster(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)

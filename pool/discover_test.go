@@ -323,8 +323,8 @@ func TestAllBrokersAreRediscoveredSoonAfterAFullOutage(t *testing.T) {
 	}
 }
 
-// A broker that is cut off from the cluster returns stale coordinators, but its own Metadata responses still list it as a
-// member. So the pool must drop that broker when the other brokers stop listing it.
+// A broker that is cut off from the cluster returns stale coordinators. It still lists itself in Metadata, so only the
+// other brokers can reveal the problem. The pool must drop the broker when they stop listing it.
 func TestPoolDropsABrokerMissingFromMetadataButKeepsItsBootstrapAddress(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -342,7 +342,7 @@ func TestPoolDropsABrokerMissingFromMetadataButKeepsItsBootstrapAddress(t *testi
 
 // The two brokers with the lowest latency are cut off from the other three, as in a rack failure. The two brokers still
 // list each other in Metadata. The pool must drop both anyway, because they would return stale coordinators.
-func TestPoolDropsBrokersThatAreCutOffFromTheMajority(t *testing.T) {
+func TestPoolDropsBrokersThatMostOtherBrokersNoLongerListInMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {

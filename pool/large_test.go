@@ -29,7 +29,7 @@ func TestDefaultMaxListBytesFitsHalfAMillionGroups(t *testing.T) {
 	require.Less(t, len(frame)*(groups/sample), DefaultConfig().MaxListBytes)
 }
 
-func TestListResponsesAreAcceptedUpToMaxListBytes(t *testing.T) {
+func TestGroupAndTransactionListsAreAcceptedUpToTheirOwnSizeLimit(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB, above the usual 16 MiB limit
 	for i := range list.Groups {
@@ -69,7 +69,7 @@ func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
 	return lease
 }
 
-func TestReusedConnectionHasTheDefaultResponseSizeLimit(t *testing.T) {
+func TestRaisedResponseSizeLimitIsResetWhenAConnectionIsReused(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB, too much for an ordinary lease

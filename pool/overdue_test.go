@@ -123,9 +123,8 @@ func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T
 	})
 }
 
-// Suppose that the response to a ListTransactions request gets lost. The pool assumes that a broker thread
-// is blocked, and refuses to send that broker another ListTransactions. The error must tell the user to
-// restart the service or rerun the command.
+// When the response to a ListTransactions request gets lost, the pool assumes that a broker thread is blocked. It refuses
+// to send that broker another ListTransactions. The error must tell the user to restart the service or rerun the command.
 func TestErrorAboutAStuckRequestSaysHowToRecover(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
@@ -210,10 +209,9 @@ func TestZooKeeperOutagePausesBackgroundConfigReads(t *testing.T) {
 	})
 }
 
-// Suppose that ZooKeeper has been down, and a broker now answers DescribeConfigs with an empty list or an error. The
-// broker can do that without contacting ZooKeeper. So the pool must assume that the outage continues until a broker
-// returns a topic's configs.
-func TestPoolAssumesZooKeeperIsDownUntilAConfigReadSucceeds(t *testing.T) {
+// The pool must assume that a ZooKeeper outage continues until a broker returns a topic's configs. A DescribeConfigs
+// response with an empty list or an error doesn't count, because the broker can send it without contacting ZooKeeper.
+func TestPoolConsidersAZooKeeperOutageOverOnlyWhenABrokerReturnsTopicConfigs(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
@@ -229,9 +227,9 @@ func TestPoolAssumesZooKeeperIsDownUntilAConfigReadSucceeds(t *testing.T) {
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
 
-				// At the start of the test, a request got stuck on ZooKeeper and lost its connection. The pool now refuses
-				// [OneHandler] requests, to avoid blocking a second broker thread. A response with configs would end the refusal
-				// by proving that ZooKeeper is back. The response above had no configs, so the refusal continues.
+				// The request that got stuck above may still block a broker thread. So the pool must still refuse requests that
+				// could block another one (see [OneHandler]). Only a response that contains configs proves that ZooKeeper is back,
+				// and the response above had none.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))
@@ -241,7 +239,7 @@ func TestPoolAssumesZooKeeperIsDownUntilAConfigReadSucceeds(t *testing.T) {
 	}
 }
 
-func TestPoolCanBeSetNotToResendDescribeConfigsDuringAZooKeeperOutage(t *testing.T) {
+func TestDescribeConfigsRetriesDuringAZooKeeperOutageCanBeDisabled(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()
@@ -251,7 +249,7 @@ func TestPoolCanBeSetNotToResendDescribeConfigsDuringAZooKeeperOutage(t *testing
 	}, func(cfg *Config) { cfg.OneHandler = true })
 }
 
-func TestBackgroundConfigReadsResumeAfterALostConnection(t *testing.T) {
+func TestBackgroundDescribeConfigsRequestsResumeAfterALostConnection(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Hangup)
@@ -266,9 +264,9 @@ func TestBackgroundConfigReadsResumeAfterALostConnection(t *testing.T) {
 	})
 }
 
-// Suppose that ZooKeeper is down, and DescribeConfigs call A is stuck in a broker. Call B takes a connection from the
-// pool, and then waits for A. A long wait would keep that connection from all other callers. So B must give up within a
-// second (overdueAfter).
+// The pool sends DescribeConfigs requests that need ZooKeeper one at a time. Suppose that ZooKeeper is down, and call A is
+// stuck in a broker. Call B takes a connection from the pool, and then waits for A. A long wait would keep that connection
+// from all other callers. So B must give up within a second (overdueAfter).
 func TestDescribeConfigsFailsQuicklyWhileAnEarlierOneWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)

@@ -259,7 +259,7 @@ func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 }
 
 // If ApiVersions fails, the pool normally sends Metadata to check for an old Kafka version. It must not do so with SASL.
-func TestPoolSkipsTheFallbackForOldBrokersWhenUsingSASL(t *testing.T) {
+func TestPoolWithSASLDoesNotFallBackToMetadataIfApiVersionsFails(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Hangup)

@@ -203,7 +203,7 @@ func TestPoolClosesWithoutErrorDuringASASLReauthentication(t *testing.T) {
 	})
 }
 
-func TestConnectionCanBeReplacedBeforeItsSASLSessionExpires(t *testing.T) {
+func TestConnectionReportsThatItsSASLSessionExpiresSoonAndCanBeReplaced(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: testUsers(), Session: time.Minute})

@@ -79,7 +79,7 @@ func TestFailedTLSHandshakesReportTheirCause(t *testing.T) {
 
 // A plaintext listener reads the first four bytes of the TLS handshake as a request size of about 369 MB. That is too
 // large, so it closes the connection.
-func TestTLSErrorSaysThatTheServerDoesNotSpeakTLS(t *testing.T) {
+func TestTLSHandshakeWithAPlaintextListenerFailsWithAdviceToCheckThePort(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)
 	requireKind(t, err, TLSFailed, "a plaintext listener", "kafka.brokers has the port of a TLS listener")

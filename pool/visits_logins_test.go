@@ -115,7 +115,7 @@ func TestBurstOfRejectedLoginsDoesNotEscalateTheBackoff(t *testing.T) {
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestPoolRarelyRetriesARejectedKerberosLogin(t *testing.T) {
+func TestRejectedKerberosLoginIsRetriedAtMostOnceInHalfAnHour(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
@@ -199,7 +199,7 @@ func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing
 	}
 }
 
-func TestPoolBacksOffWhenTheIdentityProviderRejectsIt(t *testing.T) {
+func TestPoolBacksOffWhenTheIdentityProviderRejectsItsCredentials(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

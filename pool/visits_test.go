@@ -90,7 +90,7 @@ func (m *movingNames) resolve(addr string) string {
 }
 
 // startPool starts a pool whose bootstrap addresses are the host names passed to [movingNames.point] so far. It then waits
-// 10 seconds, which is too short for the pool's first periodic check of these addresses.
+// 10 seconds, so it returns before the pool's first periodic check of these addresses is due.
 func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	t.Helper()
 
@@ -168,7 +168,7 @@ func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *test
 	}
 }
 
-func TestPoolDetectsASecondClusterDespiteManyDeadBootstrapAddresses(t *testing.T) {
+func TestAddressThatMovesToAnotherClusterIsDetectedEvenIfManyOthersAreDown(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		for n := range 20 {
 			m.point(fmt.Sprint("retired-", n), dropsAddr)
@@ -182,7 +182,7 @@ func TestPoolDetectsASecondClusterDespiteManyDeadBootstrapAddresses(t *testing.T
 	})
 }
 
-func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t *testing.T) {
+func TestPoolNoticesWhenManySlowBootstrapHostsAreRepointedToAnotherCluster(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
 		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -253,7 +253,7 @@ func TestPoolToleratesOneBootstrapAddressThatPointsToTheWrongCluster(t *testing.
 	}
 }
 
-func TestCorrectingTheBootstrapAddressesEndsTheWarningAboutTwoClusters(t *testing.T) {
+func TestPoolStopsWarningOnceAllBootstrapAddressesLeadToItsClusterAgain(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", refusesAddr)
@@ -311,9 +311,9 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on one of those connections
-		// would fetch the correct broker list. If the pool wrongly accepted the stale list below, such a ping could repair the
-		// mistake before the test noticed.
+		// Below, a bootstrap address returns a stale broker list. First wait until the pool has closed its initial connections
+		// to those addresses. The pool pings open connections with Metadata requests, which would fetch the correct list. That
+		// could hide a bug in which the pool accepts the stale one.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")

@@ -56,7 +56,7 @@ func TestPoolReturnsAConnectionToTheBrokerRequestedByNodeIDOrAddress(t *testing.
 
 // One caller waits for broker 2, whose only connection is in use. Meanwhile, a caller that accepts any broker must still
 // get a connection. The first caller must get broker 2 in the end, and not the idle broker 3.
-func TestWaitingForOneBrokerDoesNotBlockCallersOfOtherBrokers(t *testing.T) {
+func TestWaitingForASpecificBrokerDoesNotBlockCallersThatAcceptAnyBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
