@@ -68,7 +68,7 @@ func TestConnectionErrorsNameTheSettingThatSuppliedTheBrokerAddress(t *testing.T
 
 // If the coordsvc process is paused, even a long SASL session can expire before coordsvc renews it. So the error must name
 // a pause as a possible cause.
-func TestReauthenticationErrorNamesAProcessPauseAsAPossibleCause(t *testing.T) {
+func TestReauthenticationErrorSuggestsCheckingWhetherCoordsvcWasPaused(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // this stub responds to SaslHandshake with ILLEGAL_SASL_STATE
 	cfg := testConfig()
 	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context())
