@@ -155,7 +155,7 @@ func TestLookupAsksKafkaAboutEveryKeySoThatACLsApply(t *testing.T) {
 
 // The Finder can derive one key's coordinator from another's only if it knows how the brokers map keys to partitions. Here
 // the brokers use an unexpected hash function or partition count, so the Finder must send all 1,000 keys to Kafka.
-func TestLookupAsksKafkaAboutEveryKeyIfItCannotPredictThePartitions(t *testing.T) {
+func TestLookupSendsEveryKeyToKafkaIfKeysHashToUnexpectedPartitions(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
 		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
 		"one partition fewer":      func(key string) int32 { return partitionOf(key, partitionCount-1) },

@@ -82,9 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The goroutine above must get the slow response, which it recognizes by node id 7. But the Finder is about to
-				// request the same key again, and the goroutine takes whichever response arrives first. So delay the response to
-				// the new request by 1 ms.
+				// The next lookup sends a second request for the same key. Delay its response by 1 ms, so that the slow response
+				// (node id 7) arrives first and goes to the lookup in the goroutine above.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)
@@ -96,9 +95,9 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 	}
 }
 
-// If one of three brokers doesn't respond, a lookup is delayed by at most about one second or half of its timeout,
-// whichever is less.
-func TestOneUnresponsiveBrokerOfThreeDelaysALookupByAboutASecondAtMost(t *testing.T) {
+// If one of three brokers doesn't respond, that may delay a lookup by about one second, but by no more than half of the
+// lookup's timeout.
+func TestLookupTakesAtMostAboutASecondIfOneOfThreeBrokersIsUnresponsive(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		for limit, most := range map[time.Duration]time.Duration{
 			600 * time.Millisecond: 300 * time.Millisecond,
@@ -243,10 +242,10 @@ func TestLookupReturnsAtItsDeadlineEvenIfWritingToTheBrokerBlocks(t *testing.T) 
 	})
 }
 
-// Suppose that broker 1 takes 1.5 s to return COORDINATOR_LOAD_IN_PROGRESS. By then, the Finder has also asked broker 2,
-// which behaves the same way. The retries continue until the call's deadline. The caller must then get Kafka's error code
-// instead of a timeout.
-func TestLookupPrefersAKafkaErrorCodeToATimeoutError(t *testing.T) {
+// If retries continue until the call's deadline, the caller must get Kafka's error code instead of a timeout. Here, each
+// broker takes 1.5 s to return COORDINATOR_LOAD_IN_PROGRESS, so the Finder has already asked a second broker when the
+// first one responds.
+func TestLookupThatRetriesUntilItsDeadlineReturnsKafkasErrorCode(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
@@ -315,7 +314,7 @@ func TestHungBrokerIsReportedAsATimeoutNotAsOverload(t *testing.T) {
 
 // The call has more keys than the broker can answer before the deadline. All remaining keys get DEADLINE_EXCEEDED, even
 // those that were only waiting for a free connection.
-func TestTimeoutOfALargeCallSaysHowManyKeysWereAnswered(t *testing.T) {
+func TestTimeoutErrorOfALookupWithManyKeysSaysHowManyWereAnswered(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(5*time.Millisecond, kafkatest.Default))
 		found := 0
@@ -409,7 +408,7 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 
 // Every broker returns COORDINATOR_NOT_AVAILABLE for a new group during the group's first 50 ms. That error doesn't mean
 // that the broker is faulty, so each of the three brokers must still get more than a fifth of the lookups.
-func TestTransientCoordinatorErrorsDoNotDivertLookupsFromABroker(t *testing.T) {
+func TestLookupsStaySpreadOverAllBrokersDespiteCoordinatorNotAvailable(t *testing.T) {
 	t.Parallel()
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var mu sync.Mutex

@@ -27,9 +27,9 @@ var badKeyReactions = []struct {
 	{"silent", kafkatest.Silent, service.ReasonDeadlineExceeded, 4 * time.Second},
 }
 
-// The test's brokers never answer a request that contains the key "poison". Concurrent lookups of other keys must still
-// succeed, within the time limits in [badKeyReactions].
-func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
+// If a request contains the key "poison", the test's brokers close the connection or stay silent. Concurrent lookups of
+// other keys must still succeed, within the time limits in [badKeyReactions].
+func TestOtherLookupsSucceedWhileBrokersNeverRespondForOneKey(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, bad := range badKeyReactions {
@@ -60,7 +60,7 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 	}
 }
 
-func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
+func TestLookupFailsOnlyForTheKeysThatGetNoResponseFromBrokers(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
 			// Skip this case, because it would take longer than the call's timeout of 5 s. The Finder would split the 64 keys
@@ -115,13 +115,13 @@ func TestOtherLookupsStayFastWhileOneKeyMakesBrokersCloseConnections(t *testing.
 }
 
 // Two calls each have 1,000 keys that make brokers close the connection. The lookups of other callers must still succeed.
-func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T) {
+func TestOtherLookupsSucceedWhileSomeKeysMakeBrokersDisconnect(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				// Start with a successful lookup, so that the closed connections below can't delay new dials to all three brokers.
-				// The pool applies that delay only to brokers that have never returned a coordinator.
+				// Start with a successful lookup, so that the pool trusts at least one broker. It redials a trusted broker at once
+				// after the disconnects below, but backs off from the others.
 				r.requireFound(r.find(time.Second, "warm"))
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
 
@@ -171,9 +171,9 @@ func TestLookupFinishesQuicklyEvenIfOneRetriedBatchHangs(t *testing.T) {
 	})
 }
 
-// The brokers close their connections, and then answer new connections with HTTP. The Finder may suspect that one of the
-// keys makes the brokers disconnect, and begin to search for that key. Even so, all keys must fail with NOT_A_KAFKA_BROKER
-// long before the deadline.
+// The brokers close their connections, and then speak HTTP on new ones. The Finder may suspect that one of the keys makes
+// the brokers disconnect, and begin to search for that key. That search must not delay the result: all keys must fail with
+// NOT_A_KAFKA_BROKER long before the deadline.
 func TestLookupFailsFastIfBrokersStopSpeakingTheKafkaProtocol(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -204,9 +204,8 @@ func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// Suppose that quick is 1. The third request is then answered at once, so the Finder expects
-							// fast brokers and keeps a short timeout. The later, slow responses exceed that timeout. If
-							// quick is 0, this case never matches.
+							// If quick is 1, answer one request at once after the two disconnects. The Finder then expects fast brokers,
+							// so its timeout is too short for the slow responses that follow.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:
@@ -240,9 +239,9 @@ func TestOneSlowLookupDoesNotDelayTheNextLookupOfTheSameKey(t *testing.T) {
 	}
 }
 
-// Suppose that broker 1 sends garbage after 1.5 s, and broker 2 never responds. After two failures, the Finder's retry
-// timeout starts at only 0.25 s. That is too short for broker 3, which needs 1.5 s to return the coordinator. The Finder
-// must learn from broker 1 that responses are slow, and wait for broker 3.
+// The first broker sends garbage after 1.5 s, and the second never responds. The third needs 1.5 s to return the
+// coordinator. After two failures, the Finder normally retries with a timeout of only 0.25 s. Here it must wait longer,
+// because the first response has shown that the brokers are slow.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

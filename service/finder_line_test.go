@@ -41,7 +41,7 @@ func TestSmallAndLargeLookupsTakeTurnsFillingFindCoordinatorBatches(t *testing.T
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestKeyMovedUpInTheQueueIsLookedUpOnlyOnce(t *testing.T) {
+func TestKeyThatMovesToAnotherQueueIsDequeuedOnlyOnce(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
@@ -85,7 +85,7 @@ func TestRepeatedlyFailingKeysAreLookedUpInSmallerBatches(t *testing.T) {
 	require.Equal(t, []string{"short-4", "short-5"}, n.takeKeys(10, ""))
 }
 
-func TestLookupBatchTakesNoMoreKeysOnceItExceeds256KiB(t *testing.T) {
+func TestLookupBatchIsFullOnceItsKeysExceed256KiB(t *testing.T) {
 	n := &line{keys: map[string]*lookup{}}
 	long := string(make([]byte, kafkawire.MaxKeyLength-1))
 	for i := range 20 {
@@ -107,7 +107,7 @@ func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 
 // Keys stay queued for as long as no connection is free. If their calls time out meanwhile, the keys must not pile up in
 // memory.
-func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
+func TestKeysWaitingForAConnectionAreDroppedWhenTheirCallersGiveUp(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	first, second := newCall(t.Context(), []string{"a", "b"}), newCall(t.Context(), []string{"b", "c"})
 	require.True(t, f.begin(p, first))
@@ -119,9 +119,9 @@ func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
 	require.Empty(t, slices.Concat(p.fresh.queues[:]...))
 }
 
-// 200 calls each repeat the same key 5,000 times, and then give up. The Finder holds its mutex while it removes a call, so
-// the time for that must be linear in the number of keys.
-func TestCleanupAfterTimedOutLookupsIsFast(t *testing.T) {
+// 200 calls each repeat the same key 5,000 times, and then give up. Removing a call from the queue must take time linear
+// in its number of keys, because the Finder holds its mutex meanwhile, which blocks other lookups.
+func TestRemovingCallsWithManyDuplicateKeysFromTheQueueIsFast(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	calls := make([]*findCall, 200)
 	for i := range calls {

@@ -244,8 +244,9 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	return r.promptLimit
 }
 
-// tryWithHealthyBrokers makes nine calls to three brokers, one of which misbehaves. It returns an error if a check fails.
-// For example, if that broker hangs, the two healthy brokers must answer instead.
+// tryWithHealthyBrokers makes nine lookups in a cluster of one misbehaving broker and two healthy ones. It returns an
+// error if coordsvc handles the misbehaving broker badly. For example, if that broker hangs, coordsvc must ask a healthy
+// one instead.
 func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
 
@@ -261,8 +262,9 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 				continue
 			}
 			failed = true
-			// Accept only the misbehaving broker's non-retriable Kafka error. With real sockets, any call may time
-			// out, so skip this check.
+			// After most failures, coordsvc retries on a healthy broker. So a key may fail only if the misbehaving
+			// broker returned a non-retriable Kafka error. This check runs only in simulation, because with real
+			// sockets any call may time out.
 			if want := broker.Of(keys[i]); s.isSimulated() && (got[i] != want || !want.Final()) {
 				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v although healthy brokers are available", call+1, keys[i], got[i]))
 			}
@@ -415,9 +417,9 @@ func TestHostileAnswersCostLittle(t *testing.T) {
 	}
 }
 
-// A heapMeter measures the peak heap size. Suppose that decoding a response briefly needs 20 MiB. The automatic garbage
-// collector might free that memory before the next measurement, and hide the peak. So the test turns automatic collection
-// off, and the meter collects only right after it has measured.
+// A heapMeter measures the peak heap size. The test turns automatic garbage collection off, and the meter collects only
+// right after it has measured. An automatic collection could hide a brief peak, such as from decoding a response, because
+// it might free the memory before the next measurement.
 type heapMeter struct {
 	mu         sync.Mutex
 	base, peak uint64

@@ -39,7 +39,7 @@ func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordina
 	return outcomes
 }
 
-func TestExplainReportsAnErrorForAKeyMissingFromTheResponse(t *testing.T) {
+func TestExplainReportsAnErrorIfTheFindCoordinatorResponseOmitsAKey(t *testing.T) {
 	got := explainWith(t, []string{"lost", "b", "a", "b", "c"}, func(resp *kafkawire.FindCoordinatorResponse) {
 		slices.Reverse(resp.Coordinators)
 		resp.Coordinators = slices.DeleteFunc(resp.Coordinators, func(c kafkawire.Coordinator) bool { return c.Key == "lost" })

@@ -83,8 +83,9 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		requireLingerThreshold()
 		requireLingerThreshold()
 
-		// These slow brokers make the Finder send 50 keys twice. Suppose that the Finder still counted those keys as pending
-		// after the call. It would then delay even small lookups for batching, and the check below would fail.
+		// Make the brokers so slow that the Finder sends each of the next 50 keys a second time. After the call, none of those
+		// keys may still count as pending. Otherwise the Finder would delay even small lookups for batching, and the check
+		// below would fail.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -92,8 +93,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 	})
 }
 
-// The Finder waits to fill a batch only when it is busy, with more than lingerAbove keys pending. Duplicate keys count
-// too, so requests for a single key can make the Finder busy.
+// The Finder waits to fill a batch only when it is busy, with more than lingerAbove keys pending. A key counts each time
+// that it is asked for, so many lookups of the same key can make the Finder busy.
 func TestLookupsAreBatchedUnderLoadEvenIfAllAskForOneKey(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
@@ -127,7 +128,7 @@ func TestLookupBatchIsSentEarlyOnce100KeysAreQueued(t *testing.T) {
 }
 
 // Before Kafka 3.0, a request has only one key, and a broker answers the requests of a connection one after the other. So
-// the Finder spreads the keys over all connections, which are 8 in this test.
+// the Finder spreads the keys over all connections. This test has 8 of them.
 func TestLookupsUseParallelConnectionsIfBrokersAcceptOnlyOneKeyPerRequest(t *testing.T) {
 	const perKey = 10 * time.Millisecond
 	for _, c := range []struct {

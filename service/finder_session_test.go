@@ -15,9 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Suppose that a broker denies a key 50 s into a SASL session of 60 s. The broker may already consider the
-// session expired, so the Finder must retry on a new connection. A denial on a new session is real, and must
-// be reported without a retry.
+// Suppose that a broker returns an authorization error for a key, 50 s into a SASL session of 60 s. The cause may be that
+// the broker already considers the session expired, so the Finder must retry on a new connection. A denial on a new
+// session is real, and must be reported without a retry.
 func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T) {
 	for name, test := range map[string]struct {
 		after  time.Duration // the time between the login and the lookup
@@ -76,7 +76,8 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 }
 
 // The broker loses the SASL sessions of all open connections, and answers lookups on them with ILLEGAL_SASL_STATE. The
-// Finder retries a key only once after that error, so the retry must use a new connection.
+// Finder retries a key only once after that error. A retry on another old connection would fail in the same way, so the
+// retry must use a new connection.
 func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))

@@ -46,7 +46,7 @@ func TestBrokerErrorCodesMapToReasonsAndStatusCodes(t *testing.T) {
 	}
 }
 
-func TestEveryKafkaErrorCodeHasAReasonStatusAndAdvice(t *testing.T) {
+func TestEveryKafkaErrorCodeMapsToAReasonAndAStatusCodeAndHasAdvice(t *testing.T) {
 	for code := math.MinInt16; code <= math.MaxInt16; code++ {
 		if code == 0 {
 			continue

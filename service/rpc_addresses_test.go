@@ -83,8 +83,9 @@ func TestAddressAdvertisedByTwoBrokersIsReportedAsAProblem(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. ListKeys must notice that from the
-// lists alone, because the simulated brokers don't reveal their ids in their configs.
+// Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. coordsvc usually
+// identifies a broker through DescribeConfigs, but the simulated brokers report no id there. So ListKeys
+// must notice from the lists alone.
 func TestListKeysNoticesWhenTwoAddressesLeadToOneBroker(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
@@ -115,9 +116,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// Make it hard for coordsvc to find out which broker is behind an address. Deny access to broker configs, which would
-		// reveal the node id. These brokers don't reveal their ids through ApiVersions either. So coordsvc must use
-		// OffsetFetch to see which groups a broker serves. Permit that only for groups that start with the given prefix.
+		// Force coordsvc to identify the brokers through OffsetFetch, which succeeds only at a group's
+		// coordinator. To do so, deny access to broker configs, which would reveal the node id. Allow
+		// OffsetFetch only for groups with the given prefix.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {
@@ -131,7 +132,7 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	}}), groups
 }
 
-func TestListKeysAndExplainReportBrokersWithSwappedAdvertisedAddresses(t *testing.T) {
+func TestSwappedAdvertisedAddressesAreReportedByListKeysAndExplain(t *testing.T) {
 	const problem = `broker 1 advertises \S+, but this address leads to broker 2`
 
 	t.Run("keys", func(t *testing.T) {
@@ -160,7 +161,7 @@ func TestListKeysAndExplainReportBrokersWithSwappedAdvertisedAddresses(t *testin
 	})
 }
 
-func TestResponsesSayWhichACLIsNeededToVerifyBrokerAddresses(t *testing.T) {
+func TestMissingACLIsReportedIfBrokerAddressesCannotBeVerified(t *testing.T) {
 	const grant = ": grant coordsvc DESCRIBE_CONFIGS on CLUSTER"
 	s, _ := serviceWithSwappedAddresses(t, "nothing")
 	keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))

@@ -22,8 +22,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The package service/internal/partitions derives the state of a broker from what coordsvc has observed. These tests
-// simulate broker faults, and check that real calls arrive at the right state.
+// The package service/internal/partitions derives the state of a broker from what coordsvc has observed. These tests cover
+// that end to end: they simulate broker faults, call the service, and check which state it reports for the broker.
 
 // blockHandlerThreads simulates a broker whose request handler threads are stuck. It drops all requests
 // except ApiVersions. A real broker can still answer ApiVersions on a new SASL connection, because a network
@@ -41,8 +41,8 @@ func countNotServed(t *testing.T, s *CoordinatorService) (count int) {
 	return count
 }
 
-// After a broker has hung for 40 seconds, the metrics must count its partitions as not served, which triggers the alert.
-// Right after the hang begins, the broker is only reported as NOT_CHECKED.
+// Right after a broker hangs, IsWhole reports it as NOT_CHECKED, and no alert fires yet. After 40 seconds, the metrics
+// must count its partitions as not served, which triggers the Prometheus alert CoordsvcPartitionsNotServed.
 func TestHungBrokerRaisesTheAlert(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -102,8 +102,8 @@ func TestMetricsReportABrokerThatHungBeforeTheServiceStarted(t *testing.T) {
 	})
 }
 
-// coordsvc loses the network to all brokers for two minutes, and broker 2 stays unreachable for 10 more seconds. Only
-// these 10 seconds may count as a hang of broker 2.
+// coordsvc loses the network to all brokers for two minutes, and broker 2 stays unreachable for 10 more seconds. coordsvc
+// must not count the two minutes against broker 2. The 10 seconds alone are too short to report the broker as hung.
 func TestNetworkOutageIsNotReportedAsAHungBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -117,7 +117,7 @@ func TestNetworkOutageIsNotReportedAsAHungBroker(t *testing.T) {
 	})
 }
 
-func TestRepeatedShortBrokerHangsDoNotMarkPartitionsAsNotServed(t *testing.T) {
+func TestPartitionsStillCountAsServedIfABrokerRepeatedlyHangsBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
@@ -258,7 +258,7 @@ func TestClusterHealthCheckNamesACrashedBrokerInItsHeadline(t *testing.T) {
 	})
 }
 
-func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
+func TestStoppingABrokerIsNotSafeIfTheQuorumIsDownEvenWithIgnoreQuorum(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
 
 	// afterElection makes the first response say that the quorum has no leader. All later responses have the given code.
@@ -365,10 +365,9 @@ func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
 	})
 }
 
-// Suppose that the network loses a ListTransactions request to broker 2, but the connection stays open. For all coordsvc
-// knows, the request is blocking a broker thread, so sending another is too risky. Ten minutes later, coordsvc is still
-// waiting. ListKeys must admit that its list is incomplete, and advise restarting coordsvc. After a restart, the list must
-// be complete.
+// A ListTransactions request is lost on a connection that stays open. coordsvc can't rule out that the request is blocking
+// a broker thread, so it doesn't send another one, even ten minutes later. ListKeys must therefore report its list as
+// incomplete, and advise restarting coordsvc. After a restart, the list must be complete.
 func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)

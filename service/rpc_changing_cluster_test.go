@@ -120,9 +120,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold lets a test change the cluster in the middle of a call. It stalls the responses of one kind (see [kindOfResponse]).
-// The stall begins when such a response is first due, and lasts 4.5 seconds. Meanwhile, the given function changes the
-// cluster. The returned channel receives the time of that change.
+// hold lets a test change the cluster in the middle of a call. It stalls the responses of one kind (see [kindOfResponse])
+// for 4.5 seconds, counted from when a broker is about to send the first of them. Meanwhile, the given function changes
+// the cluster. The returned channel receives the time of that change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -281,8 +281,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// Suppose that this subtest delays the broker lists from brokers 1 and 3, but broker 2's list arrives. The call
-					// then relies on broker 2 alone. If the test now crashes broker 2, the call fails, and we accept that error.
+					// If this subtest delays the responses that list the brokers, the call may depend on the only broker that has
+					// answered so far. If the change then crashes that broker, the call fails, which is acceptable.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

@@ -100,7 +100,7 @@ func TestExplainSaysWhyTheShareGroupStateTopicCannotBeCreated(t *testing.T) {
 	require.Contains(t, e.GetMessage(), `Group "jobs" gets no records: Kafka cannot create __share_group_state, because the topic needs 3 brokers`)
 }
 
-func TestOkToStopSaysUnknownIfAWorkingClusterHasNoOffsetsTopic(t *testing.T) {
+func TestOkToStopSaysUnknownIfBrokersServeGroupsWithoutAnOffsetsTopic(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Scene("vendor"))
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0]
 	require.Equal(t, "SERVING", e.GetFinding())

@@ -15,8 +15,8 @@ import (
 )
 
 // classicGroupOf returns a cluster layout with a stable classic group "g". The group has one member, which is assigned two
-// partitions of "sales". The argument sizes gives the name and partition count of each topic to add. The argument change
-// is called to edit the group in each response that describes it.
+// partitions of "sales". The map `sizes` gives the name and partition count of each topic to add. The function `change`
+// edits the group in each response that describes it.
 func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGroup)) democluster.Layout {
 	layout := withGroup("classic/consumer", "Stable", assigned(memberAssignment{}))
 	for name, size := range sizes {
@@ -98,7 +98,7 @@ func TestExplainGivesAdviceForUnassignedPartitions(t *testing.T) {
 	}
 }
 
-func TestExplainReportsAnIncompleteTopicCheckIfAGroupHasOver100Topics(t *testing.T) {
+func TestExplainSaysThatItSkippedSomeTopicsIfAGroupHasOver100(t *testing.T) {
 	for count, gaps := range map[int]int{100: 0, 101: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			layout := classicGroupOf(map[string]int32{"sales": 2}, func(g *kafkawire.DescribedGroup) {

@@ -40,8 +40,8 @@ func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	return found
 }
 
-// withGroup returns the layout of a cluster with the group "g". For example, the kind "share" makes "g" a share group. The
-// kind "classic/connect" makes it a classic group with the protocol type "connect".
+// withGroup returns the layout of a cluster with the group "g". The argument kind is the group's type, such as "share",
+// optionally followed by a slash and the protocol type, as in "classic/connect".
 func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layout {
 	groupType, protocol, _ := strings.Cut(kind, "/")
 	return democluster.Layout{
@@ -140,8 +140,8 @@ func TestExplainPutsTheMemberThatBlocksARebalanceAtTheTopOfTheList(t *testing.T)
 	require.Nil(t, rebalancing.GetDescription().GetMembers()[0].Partitions, "an unknown partition count is left unset, and not reported as 0")
 }
 
-// onOffsets returns an Alter function that calls the given function for each partition in an OffsetFetch response. The
-// requests that only test whether a coordinator responds have no partitions, so they are not affected.
+// onOffsets returns a hook for democluster.Layout.Alter that calls alter for each partition in an OffsetFetch response. It
+// leaves alone the responses to requests that only test whether a coordinator responds, because they have no partitions.
 func onOffsets(alter func(p *kafkawire.FetchedOffset)) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		if m, ok := resp.(*kafkawire.OffsetFetchResponse); ok {

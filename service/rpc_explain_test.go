@@ -23,7 +23,7 @@ func TestExplainReportsAMissingInternalTopicWithoutCreatingIt(t *testing.T) {
 
 // Kafka 0.10 doesn't report whether ACLs are enabled, and has no transactions. Kafka 0.10.0 also doesn't list groups
 // without members.
-func TestUserIsToldWhatCannotBeCheckedOnVeryOldKafka(t *testing.T) {
+func TestResponsesSayWhichChecksAreImpossibleOnVeryOldBrokers(t *testing.T) {
 	of := func(metadata kafkawire.Version, layout democluster.Layout) *CoordinatorService {
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
 			if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {

@@ -65,7 +65,7 @@ func clearOfflineReplicas(m *kafkawire.MetadataResponse) {
 	}
 }
 
-func TestRestartingBrokerIsNotMistakenForAFailedDisk(t *testing.T) {
+func TestRestartingBrokerIsNotReportedAsHavingAFailedDisk(t *testing.T) {
 	t.Parallel()
 
 	states := []offlineBroker{

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Suppose that broker 2 sends a response, and hangs right afterward. An IsWhole call begins, and only then
-// does the old response arrive. Broker 2 looks alive, but leaves the call's own requests unanswered. IsWhole
-// must say that broker 2 may be hung.
+// If a broker doesn't answer the requests of an IsWhole call, the result must say that the broker may be hung. That holds
+// even if a response to an earlier request makes it look alive. Here, broker 2 sends such a response just before it hangs,
+// and the response arrives only after the call has begun.
 func TestClusterHealthCheckFailsIfABrokerHasJustStoppedResponding(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration

@@ -57,7 +57,7 @@ func TestHealthMetricsReportUnservedPartitionsFailedDisksAndQuorumOutages(t *tes
 	}
 }
 
-func TestHealthMetricsReportAFailedDiskEvenWithoutInternalTopics(t *testing.T) {
+func TestHealthMetricsReportAFailedDiskEvenIfNoInternalTopicExistsYet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("failed-disk")
 		layout.Unused = true

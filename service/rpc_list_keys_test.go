@@ -234,7 +234,7 @@ func TestListKeysFiltersBySubstringAndState(t *testing.T) {
 
 // Each cluster has two keys that the caller may not see, and the clusters differ only in those keys. The responses must be
 // identical, including the page tokens.
-func TestPagesOfListKeysDoNotLeakTheNamesOfForbiddenKeys(t *testing.T) {
+func TestListKeysPagesDoNotLeakTheNamesOfForbiddenKeys(t *testing.T) {
 	ctx := WithKeyFilter(withoutListCache(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
 	one := newGroupBroker(t, []string{"a1 Stable", "b1 Stable", "m1 Stable", "m11 Stable", "m2 Empty"})
 	other := newGroupBroker(t, []string{"m1 Stable", "m11 Stable", "m2 Empty", "y Empty", "z Empty"})

@@ -174,8 +174,8 @@ func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	})
 }
 
-// The only bootstrap broker is broker 2, which is fenced and returns stale responses. When a lookup is repeated, as in the
-// watch command, every repetition must return the new coordinator, broker 3.
+// The only bootstrap broker is broker 2, which is fenced and still names itself as the coordinator. The real one is broker
+// 3. When a lookup is repeated, as in the watch command, every lookup after the first must return broker 3.
 func TestLookupsStayCorrectWhileTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
@@ -205,9 +205,9 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. A large cluster is the hard case,
-// because there the pool normally pings with ApiVersions instead of Metadata, to save traffic. Such pings don't reveal the
-// fencing, so the periodic Metadata refresh has to.
+// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. A large cluster is the hard case:
+// to save traffic, the pool normally pings its brokers with ApiVersions instead of Metadata. Such pings don't reveal the
+// fencing, so the pool must learn of it from the periodic Metadata refresh.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

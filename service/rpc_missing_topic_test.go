@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestOkToStopSaysUnknownIfAnInternalTopicMayBeHidden(t *testing.T) {
+func TestOkToStopSaysUnknownIfMetadataMayBeOmittingTheTransactionTopic(t *testing.T) {
 	t.Parallel()
 
 	const slowLink = 300 * time.Millisecond

@@ -15,8 +15,9 @@ import (
 
 const assumedController = "for a controller without a vote"
 
-// serviceWithObservers returns a service whose cluster has brokers 1 to 3 and KRaft voters 7 to 9. Nodes 4 and 5 are
-// observers of the quorum. Only node 5 has registered as a broker, and it is still fenced.
+// serviceWithObservers returns a service whose cluster has brokers 1 to 3 and KRaft voters 7 to 9. Besides those brokers,
+// the quorum has two more observers: node 4, which has not registered as a broker, and node 5, which has registered but is
+// still fenced.
 func serviceWithObservers(t *testing.T) *CoordinatorService {
 	layout := democluster.Layout{Brokers: 3, Voters: []int32{7, 8, 9}}
 	layout.Alter = func(_ int32, resp kafkawire.Response) {
@@ -37,7 +38,7 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestClusterHealthCheckWarnsWhenItGuessesThatANodeIsAController(t *testing.T) {
+func TestClusterHealthCheckWarnsThatItAssumesAQuorumObserverIsAController(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
 		whole, warns   bool
@@ -63,7 +64,7 @@ func TestClusterHealthCheckWarnsWhenItGuessesThatANodeIsAController(t *testing.T
 	}
 }
 
-func TestOkToStopWarnsIfAskedAboutAnUnregisteredQuorumObserver(t *testing.T) {
+func TestOkToStopWarnsThatItAssumesANonBrokerQuorumObserverIsAController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serviceWithObservers(t)
 		for node, warns := range map[int32]bool{1: false, 4: true, 8: false} {

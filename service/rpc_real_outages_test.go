@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestDiagnosticRPCsGiveIdenticalAdviceIfMostBrokersAreDown(t *testing.T) {
+func TestDifferentRPCsGiveTheSameAdviceIfMostBrokersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("frozen")
 		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}

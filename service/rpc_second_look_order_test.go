@@ -21,9 +21,9 @@ func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) t
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
 
-	// coordsvc reads the cluster twice, and the given delays must affect only the second read. The first read includes
-	// ListGroups, so slowing that request makes the read last 1s. At 900 ms, the first read is just waiting for ListGroups.
-	// That is the moment to install the delays.
+	// The delays must affect only coordsvc's second check of the cluster. So stretch the first check to 1 s by slowing its
+	// ListGroups requests, and install the delays at 900 ms (changeAfter). By then, the first check has received all of its
+	// other responses.
 	c.slowDown("ListGroups", time.Second)
 	time.AfterFunc(changeAfter, func() { c.setDelay(delay) })
 

@@ -36,7 +36,7 @@ func TestExplainDoesNotSuggestAKeyThatTheCallerMayNotSee(t *testing.T) {
 	require.NotContains(t, resp.String(), `team-b-order"`)
 }
 
-func TestForbiddenKeysDoNotCrowdOutTypoSuggestions(t *testing.T) {
+func TestSimilarKeyIsSuggestedEvenIfCloserMatchesAreHiddenFromTheCaller(t *testing.T) {
 	groups := []string{"z-billing-dialy"}
 	for team := 'a'; team < 'z'; team++ {
 		groups = append(groups, string(team)+"-billing-daily")
@@ -45,7 +45,7 @@ func TestForbiddenKeysDoNotCrowdOutTypoSuggestions(t *testing.T) {
 	require.Equal(t, "z-billing-dialy", suggestion(t.Context(), t, s, "z-", "z-billing-daily"))
 }
 
-func TestTypoSuggestionsDoNotLeakBetweenUsers(t *testing.T) {
+func TestCachedDidYouMeanSuggestionsAreNotSharedBetweenCallers(t *testing.T) {
 	groups := []string{"a-billing", "b-billing"}
 	for n := range 5_000 { // the service caches a suggestion only if the list of groups is long
 		groups = append(groups, fmt.Sprint("other-", n))

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestClientCanCancelASafetyCheckMidway(t *testing.T) {
+func TestClientCanCancelOkToStopAndSimilarCallsMidway(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
 	patterns := []string{"order?"}
 	listPartitions := func(patterns []string) func(context.Context) error {
@@ -50,7 +50,7 @@ func TestClientCanCancelASafetyCheckMidway(t *testing.T) {
 	}
 }
 
-func TestSafetyChecksGetExtraTimeToFinishAfterTheDeadline(t *testing.T) {
+func TestOkToStopAndSimilarCallsGetAGracePeriodAfterTheirTimeout(t *testing.T) {
 	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")

@@ -88,7 +88,7 @@ func TestHealthPollingLeavesOnlyOneRequestHangingWhileZooKeeperIsDown(t *testing
 	})
 }
 
-func TestHealthPollingDoesNotResendARequestStuckOnZooKeeper(t *testing.T) {
+func TestHealthPollingDoesNotResendARequestThatHangsWhileZooKeeperIsDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		for range 5 {
@@ -116,7 +116,7 @@ func TestOkToStopQuicklyReportsThatZooKeeperIsNotResponding(t *testing.T) {
 	})
 }
 
-func TestLookupErrorSaysThatZooKeeperIsProbablyDown(t *testing.T) {
+func TestTransactionLookupDuringAZooKeeperOutageNamesTheLikelyCause(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		for _, first := range []string{"denied", "b", "c"} {
 			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, first)
@@ -142,9 +142,9 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
 
-			// The test drops one lookup, and the broker that should have received it must seem stuck creating
-			// __transaction_state. So hide the topic in that broker's responses. The other brokers still list the topic. That is
-			// realistic, because brokers learn of a new topic at different times.
+			// The test drops one lookup on its way to a broker. To make that broker look as if it were stuck creating
+			// __transaction_state, hide the topic in its responses. The other brokers still list the topic. That is realistic,
+			// because brokers learn of a new topic at different times.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
