@@ -111,8 +111,9 @@ func TestExplainIdentifiesTheCauseOfACoordinatorProblem(t *testing.T) {
 	}
 }
 
-// KRaft can put replicas of a new topic on stopped brokers. Before Kafka 4.0, clients can't list those brokers, so
-// coordsvc may count too few. A diagnosis of "too few brokers to create the topic" must warn about that.
+// KRaft can put replicas of a new topic on stopped brokers, so those brokers help to meet the replication factor. Before
+// Kafka 4.0, clients can't list stopped brokers, so coordsvc's count of brokers may be too low. A diagnosis of "too few
+// brokers to create the topic" must warn about that.
 func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {
@@ -168,8 +169,8 @@ func TestExplainAcceptsTheEmptyStringAsATransactionalID(t *testing.T) {
 	require.Equal(t, partitions.Of(kafkawire.KeyTypeTransaction, "", 1<<30), partitions.Of(kafkawire.KeyTypeTransaction, likeEmpty, 1<<30))
 }
 
-// While a partition's leader changes, FindCoordinator and Metadata briefly disagree. Explain must not conclude that the
-// topic's partition count has changed.
+// While a partition's leader changes, FindCoordinator can briefly return COORDINATOR_NOT_AVAILABLE although Metadata names
+// a leader. Explain must not mistake this for a changed partition count, which can cause the same symptom.
 func TestExplainToleratesABrieflyUnavailableCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
@@ -218,7 +219,7 @@ func TestOffsetsTopicHiddenByACLsIsAssumedToExistIfABrokerServesTheGroup(t *test
 	require.Nil(t, absence)
 }
 
-func TestShareKeysAreRejectedIfTheBrokersAreTooOld(t *testing.T) {
+func TestShareCoordinatorKeysAreRejectedIfTheBrokersAreTooOld(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		for _, stub := range s.stubs {

@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// storedTopicsNotIn lists the topics that are on a broker's disk but missing from Metadata. Its result is cached, but
-// holds only for the Metadata that it was compared with. So a call with newer Metadata must get a fresh result.
-func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
+// storedTopicsNotIn lists the topics that are on a broker's disk but missing from a Metadata snapshot. It caches the list,
+// but the list depends on the snapshot. So a call with a newer snapshot must get a fresh list.
+func TestSearchForTopicsHiddenByACLsIsRepeatedForNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		dir := kafkawire.LogDir{Topics: []kafkawire.LogDirTopic{{Name: "orders"}, {Name: "salaries"}}}

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A Metadata snapshot counts toward the memory limit only until its callers have returned. A shared Kafka
-// request can outlive those callers. If the request kept the snapshot alive, that memory would escape the
-// limit. So the snapshot must be freed.
+// A Metadata snapshot counts toward the memory limit only until the API calls that use it have returned. A Kafka request
+// that several calls share can outlive those calls. If the request kept the snapshot alive, that memory would escape the
+// limit. So the snapshot must be garbage-collected even while the request is still pending.
 func TestPendingRequestDoesNotKeepOldMetadataInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {

@@ -30,7 +30,7 @@ func (s *fakeCluster) refuseLookups(code kafkawire.ErrorCode) {
 	}
 }
 
-func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
+func TestPartitionCountMismatchBetweenABrokerAndTheOffsetsTopicIsDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*fakeCluster, *Topic)
 		changed bool
@@ -66,9 +66,9 @@ func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 	}
 }
 
-// Suppose that two brokers return errors when coordsvc checks on them. Broker 1 uses an old partition count, and returns
-// NOT_COORDINATOR. Broker 2 is still reading its groups from disk, and returns COORDINATOR_LOAD_IN_PROGRESS.
-// Survey.Loading must list only broker 2.
+// Two brokers return errors when coordsvc checks whether they serve their groups. Broker 1 still uses an old partition
+// count for __consumer_offsets, so it maps groups to other partitions and returns NOT_COORDINATOR. Broker 2 is still
+// reading its groups from disk, and returns COORDINATOR_LOAD_IN_PROGRESS. Survey.Loading must list only broker 2.
 func TestBrokerThatAnswersNotCoordinatorIsNotReportedAsLoading(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

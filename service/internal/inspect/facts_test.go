@@ -39,8 +39,8 @@ func (s *fakeCluster) requests(key kafkawire.APIKey) (n int) {
 	return n
 }
 
-// findNothing is a stub [LookUp] for tests that don't care about coordinators. [Inspector.Complete] needs a LookUp to
-// detect a changed partition count. This stub fails every key without sending a request.
+// findNothing is a stub [LookUp] that fails every key without sending a request. Even tests that don't care about
+// coordinators need one, because [Inspector.Complete] looks up keys to detect a changed partition count.
 func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
 	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
 }
@@ -181,7 +181,7 @@ func TestTopicsHiddenByACLsAreDetected(t *testing.T) {
 	}
 }
 
-func TestReassignmentsAreNotListedWhileAllReplicasAreInSync(t *testing.T) {
+func TestListPartitionReassignmentsIsSentOnlyIfAReplicaIsOutOfSync(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		move := kafkawire.Reassignment{Replicas: []int32{1, 2, 3}, Adding: []int32{3}}
@@ -258,9 +258,10 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// If coordsvc may not read broker configs, it asks each broker about a topic that inherits the default
-// min.insync.replicas. In a ZooKeeper cluster, such requests can block broker threads, so coordsvc sends them one at a
-// time. With 30 slow brokers, time runs out. coordsvc must report that it could not check the default.
+// If coordsvc may not read broker configs, it learns each broker's default min.insync.replicas from the
+// config of a topic that inherits it. In a ZooKeeper cluster, requests for topic configs can block broker
+// threads, so coordsvc sends them one at a time. Here there are 30 slow brokers, so time runs out. coordsvc
+// must report that it could not check the default.
 func TestTimeoutWhileReadingMinISRIsReported(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		// In this case, Kafka lets coordsvc read broker configs. coordsvc asks all 30 brokers in parallel, and gets each one's

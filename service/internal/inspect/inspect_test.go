@@ -277,7 +277,7 @@ func gapTexts(gaps []Gap) (list []string) {
 	return list
 }
 
-func TestGroupIsCountedOnlyIfItsOwnCoordinatorListsIt(t *testing.T) {
+func TestGroupCountPerPartitionSkipsGroupsListedByTheWrongBroker(t *testing.T) {
 	s := newFakeCluster(t)
 	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
@@ -420,7 +420,7 @@ func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	}
 }
 
-func TestProbingANonexistentPartitionDoesNotLoopForever(t *testing.T) {
+func TestSearchForAKeyThatHashesToANonexistentPartitionTerminates(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 
 	require.Equal(t, []string{probeKey}, topic.madeUpKeys([]int32{50}))

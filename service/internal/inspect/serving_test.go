@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Suppose that coordsvc expects broker 2 to lead a partition. But broker 2 answers NOT_COORDINATOR, and points to broker
-// 3. If fresh Metadata confirms the move, coordsvc must report the partition as not checked, and advise a retry.
+// If a partition's leader changes during the health check, coordsvc must report the partition as not checked, and advise a
+// retry. Here broker 2, the expected leader, answers NOT_COORDINATOR and points to broker 3. That counts as a change of
+// leader only if fresh Metadata confirms it.
 func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
@@ -35,9 +36,9 @@ func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
 			if moved {
 				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; try again"}, notSeen)
 			} else {
-				// Suppose that the topic gained partitions after broker 2 started. Broker 2 then maps coordsvc's key to a
-				// different partition, and answers NOT_COORDINATOR. It may still serve its own partitions well, so coordsvc must
-				// report no problem.
+				// The leader hasn't changed, so NOT_COORDINATOR has another cause. For example, if the topic gained partitions
+				// after broker 2 started, broker 2 maps the key in coordsvc's probe request to a different partition. The broker
+				// may still serve its own partitions well, so coordsvc must report no problem.
 				require.Empty(t, notSeen)
 			}
 		})

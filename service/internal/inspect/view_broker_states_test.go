@@ -43,11 +43,10 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// While the controller quorum is down, the pool can briefly stop using a broker. A request then fails
-// without reaching that broker, so the broker's state is BrokerNotChecked. VisitMissing must dial the
-// broker, even if the pool has since added it back. A refused connection proves that the broker is down. An
-// accepted connection must leave the state unchanged.
-func TestDeadBrokerIsDetectedEvenAfterAnInconclusiveCheck(t *testing.T) {
+// The pool may briefly drop a broker while the controller quorum is down. A request then fails without being sent, so the
+// broker's state is BrokerNotChecked. [Inspector.VisitMissing] must dial the broker, even if it is back in the pool by
+// then. A refused connection must change the state to BrokerDown, and an accepted one must change nothing.
+func TestBrokerInAnUnknownStateIsMarkedDownIfItRefusesConnections(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)
