@@ -70,7 +70,7 @@ func TestPartitionLeaderAndAvailabilityArePredictedForPlannedBrokerStops(t *test
 
 // Partition.Hidden means that the leader is running, but lacks the listener that coordsvc uses. The error
 // LISTENER_NOT_FOUND alone doesn't prove this, because Kafka 2.0 to 2.6 also returns it for a dead leader.
-func TestLeaderThatLacksAListenerIsNotMistakenForDead(t *testing.T) {
+func TestLeaderWithAMissingListenerIsDistinguishedFromADeadLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		version kafkawire.Version
 		code    kafkawire.ErrorCode
