@@ -22,7 +22,7 @@ func TestAdviceOmitsTheCommandIfTheACLToolWouldMisreadTheGroupName(t *testing.T)
 	}
 }
 
-func TestAdviceToGrantAnACLWarnsWhatElseItWouldAllow(t *testing.T) {
+func TestACLAdviceWarnsAboutTheExtraAccessThatTheACLGrants(t *testing.T) {
 	anonymous := Presenter{Server: "kafka-1:9092", Principal: "User:ANONYMOUS"}
 	advice, _ := anonymous.grant(inspect.KeyACL(kafkawire.KeyTypeShare, ""))
 	require.Contains(t, advice, "act as a broker")
