@@ -35,9 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// Suppose that a call holds 10 of the 80 available bytes, and asks for 75 more. If the call is alone, a retry would again
-// need 85 bytes. So the error is permanent (Need > Max). If other calls hold memory too, only the new request counts.
-// Asking for 75 is then worth a retry, but asking for 81 is not.
+// A memory error has the fields Need and Max. Need > Max means that a retry can't help, because the call exceeds the limit
+// all by itself. Here the limit is 80 bytes, and the call already holds 10. Need includes these 10 bytes only if no other
+// call holds memory. Otherwise Need is just the newly requested amount.
 func TestMemoryLimitErrorTellsWhetherARetryCouldSucceed(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
@@ -55,9 +55,9 @@ func TestMemoryLimitErrorTellsWhetherARetryCouldSucceed(t *testing.T) {
 	}
 }
 
-// coordsvc sometimes asks two brokers, and cancels the slower request. That request may be waiting for memory to hold its
-// response. Canceling it must not fail the API call. A timeout during the same wait must fail the call.
-func TestCallSurvivesCancelingARedundantKafkaRequest(t *testing.T) {
+// coordsvc sometimes asks two brokers, and cancels the slower request. If that request is canceled while it waits for
+// memory for its response, the API call must not fail. But if it times out while it waits for memory, the call must fail.
+func TestTimedOutWaitForMemoryFailsTheWholeCallButACanceledWaitDoesNot(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

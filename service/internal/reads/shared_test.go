@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestCallerCanAskTheCacheToFetchWithoutDelay(t *testing.T) {
+func TestCallerCanSkipTheDelayThatBatchesConcurrentFetches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
@@ -30,10 +30,10 @@ func TestCallerCanAskTheCacheToFetchWithoutDelay(t *testing.T) {
 	})
 }
 
-// Suppose that two running calls each hold a copy of the same large list. That is the maximum (maxLargeResults), so a
-// third call must fail with a memory error. Once one of the two calls ends, a retry must succeed. If memory is scarce, the
-// maximum is one copy instead of two.
-func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
+// A call must fail with a memory error while other running calls hold the maximum number of copies of the
+// same large list. Once one of those calls ends, a retry must succeed. The maximum is two copies
+// (maxLargeResults), or one if memory is scarce.
+func TestCallIsRefusedWhileOtherCallsHoldTooManyLargeResponsesInMemory(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing
 	}
 }
 
-func TestExceedingTheMemoryLimitCancelsACallUnlessTheDataIsOptional(t *testing.T) {
+func TestReservingTooMuchMemoryCancelsTheCallUnlessTheReservationIsOptional(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -118,9 +118,10 @@ func TestLargeListCallsDoNotBlockOtherCalls(t *testing.T) {
 	})
 }
 
-// Suppose that call 2 arrives while Get is still fetching for call 1. Call 2 wants newer data, so Get must fetch again,
-// with call 2's function. The function from call 1 could hold stale information, such as an old list of brokers.
-func TestOverlappingCallsEachGetAFreshResultFromTheCache(t *testing.T) {
+// Each call to Get passes its own fetch function. If a call wants newer data than the running fetch can
+// give, Get must fetch again with that call's function. The earlier function could hold stale information,
+// such as an old list of brokers.
+func TestCacheFetchesAgainIfTheFetchInProgressStartedBeforeTheCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup
