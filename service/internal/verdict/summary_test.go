@@ -23,7 +23,7 @@ func checkSummary(t *testing.T, r *Report) {
 	}
 }
 
-func TestOkToStopSummaryStatesTheAnswerItsCauseTheEffectsAndWhatToDo(t *testing.T) {
+func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 	ignoreMuch := func(c *cluster) {
 		c.options.IgnoreQuorum = true
 		c.options.IgnorePartitionCount = true

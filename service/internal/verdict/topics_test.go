@@ -22,7 +22,8 @@ func nodes(digits string) (list []int32) {
 }
 
 // topic returns a [change] that adds a user topic with one partition. For example, topic("a", "123", "21", 2) has replicas
-// on brokers 1, 2 and 3. Brokers 2 and 1 are in sync, and broker 2 leads because it comes first.
+// on brokers 1, 2 and 3. Brokers 2 and 1 are in sync, and broker 2 leads because it comes first. The last argument is
+// min.insync.replicas.
 func topic(name, replicas, inSync string, minInSync int32) change {
 	return func(c *cluster) {
 		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
@@ -125,7 +126,7 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 // A pattern in --ignore-topic must start with two underscores to match an internal topic, so that "*" can't
 // skip such a topic by accident. Tiered storage's __remote_log_metadata must count as internal here,
 // although Kafka doesn't mark it so.
-func TestWildcardDoesNotMakeOkToStopIgnoreTheTieredStorageTopic(t *testing.T) {
+func TestBroadIgnoreTopicPatternDoesNotMatchTheRemoteLogMetadataTopic(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
@@ -234,8 +235,8 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 	})
 }
 
-// Suppose that a topic lives on brokers 2 and 3, and the user wants to stop both. Adding --ignore-topic would let the
-// topic go offline needlessly. So the advice must be to stop fewer brokers, with no mention of --ignore flags.
+// If stopping brokers 2 and 3 together would take a topic offline, but stopping one at a time would not, the advice must
+// be to stop fewer brokers. It must not suggest an --ignore flag, which would accept a needless outage.
 func TestOkToStopAdvisesStoppingFewerBrokersAtOnce(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
@@ -252,7 +253,7 @@ func TestOkToStopAdvisesStoppingFewerBrokersAtOnce(t *testing.T) {
 	}
 }
 
-func TestOkToStopSaysUnsafeIfTheOffsetsTopicGainedPartitions(t *testing.T) {
+func TestOkToStopSaysNotSafeIfTheOffsetsTopicGainedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
@@ -343,7 +344,7 @@ func TestCallerCannotUseWildcardsToGuessHiddenTopicNames(t *testing.T) {
 	require.Empty(t, ask("*").Ignored.Topics.Names)
 }
 
-func TestRiskyOrIneffectiveOkToStopArgumentsProduceWarnings(t *testing.T) {
+func TestOkToStopWarnsAboutTheActiveControllerAnUnknownRackOrAnIgnoredBroker(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
