@@ -20,8 +20,8 @@ import (
 // shellBlocks matches the sh code blocks of a Markdown document.
 var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// The shell examples in README.md, docs/run.md and docs/rest.md must work. The test starts a simulated cluster and a
-// service, and runs most of the examples against their addresses.
+// The shell examples in README.md, docs/run.md and docs/rest.md must work. The test runs most of them against a simulated
+// cluster and a service that it starts.
 func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "jq")
@@ -103,8 +103,8 @@ func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 		cmd := command("config", "--config", "coordsvc.yaml")
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
-		// This example's keytab doesn't exist here, so expect only its path in the output. The Kerberos tests use real
-		// keytabs.
+		// This example's keytab doesn't exist here, so the command may fail. Check only that the output names the keytab's
+		// path. The Kerberos tests use real keytabs.
 		if strings.Contains(example[1], "keytab-file") {
 			require.Contains(t, string(out), "/run/secrets/coordsvc.keytab")
 			continue
@@ -113,7 +113,7 @@ func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	}
 }
 
-func TestPagesOfTheManualShowTheSameCurlAndHelmCommandsAsTheReadme(t *testing.T) {
+func TestDocPagesAndREADMEShowTheSameCurlAndHelmCommands(t *testing.T) {
 	require.Equal(t, blockWith(t, "../README.md", "curl"), blockWith(t, "../docs/rest.md", "curl"))
 	for _, page := range []string{"../docs/kubernetes.md", "../deploy/helm/coordsvc/README.md"} {
 		require.Equal(t, blockWith(t, "../README.md", "helm"), blockWith(t, page, "helm"), page)

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// These subtests share a cluster of two brokers, in which ACLs can hide information from coordsvc, and only broker 1 has
-// the listener FIRST. The controller quorum consists of broker 1 and two dedicated controllers.
+// These subtests share a cluster of two brokers, in which ACLs can hide information from coordsvc. The listener named
+// "FIRST" exists only on broker 1. The controller quorum consists of broker 1 and two dedicated controllers.
 func TestKafkaFaultsAreDiagnosedOnAClusterWithACLs(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
@@ -171,8 +171,8 @@ func listenerIsMissing(t *testing.T, everywhere, first operator) {
 }
 
 // tooFewInSync stops broker 2, which leaves __consumer_offsets with fewer in-sync replicas than min.insync.replicas.
-// Offset commits then fail, although the coordinator still serves other requests. The ok-to-stop command must predict that
-// failure before the stop, and explain must report it afterward.
+// Offset commits then fail, although the coordinator still serves other requests. "coordsvc ok-to-stop" must predict that
+// failure before the stop, and "coordsvc explain" must report it afterward.
 func tooFewInSync(t *testing.T, o operator) {
 	o.configure(kmsg.ConfigResourceTypeTopic, "__consumer_offsets", "min.insync.replicas", "2")
 	o.flags = append(o.flags, "--ignore-topic", "salaries")

@@ -84,7 +84,8 @@ func TestKafkaKerberosLoginWorksOnBrokersTooOldForSaslAuthenticate(t *testing.T)
 	require.Zero(t, code, out)
 	require.Contains(t, out, "localhost")
 
-	// Make the broker's keytab outdated, so that the broker rejects the next ticket. Kafka 0.10 just closes the connection.
+	// Make the broker's keytab outdated, so that the broker rejects the next ticket. Kafka 0.10 sends no error when it
+	// rejects a ticket. It only closes the connection.
 	k.kdc.ChangeKey("kafka/localhost")
 	code, out = k.lookup(nil, k.flags(keytabFlag, k.kdc.Keytab("coordsvc"))...)
 	t.Log(out)

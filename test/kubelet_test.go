@@ -29,8 +29,8 @@ const (
 	brokerOnPage   = "127.0.0.1/9092"
 	// probeScriptTimeout is how long the script in docs/startup-probe.md waits for the cluster to become healthy.
 	probeScriptTimeout = 600 * time.Second
-	// probeEventTimeout is how long a test waits for an event. Keep it shorter than probeScriptTimeout, so that the
-	// script's own timeout can't make a test pass.
+	// probeEventTimeout is how long a test waits for the probe to pass or to see an expected text. Keep it shorter than
+	// probeScriptTimeout. Otherwise a test could pass just because the script gave up waiting for a healthy cluster.
 	probeEventTimeout = 3 * time.Minute
 )
 
@@ -84,8 +84,9 @@ func withAddresses(t *testing.T, script, coordsvc, broker string) string {
 
 func devTCP(addr string) string { return strings.Replace(addr, ":", "/", 1) }
 
-// replaceInScript replaces a text in a script from the documentation. It fails the test if the text is missing, because
-// the script might otherwise connect to the example addresses.
+// replaceInScript replaces a text, such as an example address, in a script from the documentation. It fails the test if
+// the text is missing. Otherwise an edit to the documentation could leave an example address in the script, and the test
+// would connect to it.
 func replaceInScript(t *testing.T, script, text, replacement string) string {
 	t.Helper()
 	require.Contains(t, script, text)
@@ -101,8 +102,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 	return p
 }
 
-// withTimer returns a copy of the probe whose script waits at most "timer" for a healthy cluster. The kubelet's timeout
-// shrinks too, so that it keeps the same margin over the script's wait.
+// withTimer returns a copy of the probe whose script gives up waiting for a healthy cluster after the given duration. The
+// kubelet's timeout for the probe is shortened by the same amount as the script's.
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }
@@ -184,8 +185,8 @@ func (r *probeRun) requirePasses() {
 	}
 }
 
-// requireWaitsFor checks that the probe keeps running until the text has appeared in the log the given number of times.
-// Occurrences that are already in the log don't count.
+// requireWaitsFor waits until the text has appeared in the log the given number of times, counting from now. It fails the
+// test if the probe ends before that.
 func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
 	r.t.Helper()
 	want := log.count(text) + times

@@ -58,8 +58,8 @@ func (l *load) stop() {
 	l.callers.Wait()
 }
 
-// inSync returns nil if the broker at addr lists exactly the given number of brokers, and that many in-sync replicas for
-// each partition of __consumer_offsets. An operator waits for this state before stopping the next broker.
+// inSync returns nil if the broker at addr reports the expected counts: both the number of brokers and the ISR size of
+// each __consumer_offsets partition must equal replicas. An operator waits for this state before stopping the next broker.
 func inSync(addr string, replicas int) error {
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {

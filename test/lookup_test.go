@@ -203,8 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// Suppose that the lookups succeeded, and made Kafka create an internal topic. Below, e.want asks the first broker for
-		// the expected coordinators. That broker may not know the new topic yet, so wait until the topic is ready.
+		// If the lookups succeeded, wait until the internal topic is ready, because they may have just made Kafka create it.
+		// Below, e.want asks the first broker for the expected coordinators, and that broker may not know the new topic yet.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

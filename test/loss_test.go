@@ -27,11 +27,11 @@ const (
 	lossSlack = 250 * time.Millisecond
 	// staleFor is how long a lookup may still return the old coordinator after the cluster has chosen a new one.
 	staleFor = 2 * time.Second
-	// pollTimeout limits each request that polls a broker for the coordinators, so that a paused broker can't hold up the
-	// polling of the others.
+	// pollTimeout limits each request that asks a broker for the coordinators. Brokers are polled in turn, so this is the
+	// longest that a paused broker can delay the next poll.
 	pollTimeout = time.Second
-	// slow is the duration above which a call counts as slow. On an idle machine, a call that reaches only live brokers
-	// is faster.
+	// slow is the duration above which a call counts as slow. On an idle machine, a call takes less than this if it reaches
+	// only live brokers.
 	slow = 500 * time.Millisecond
 )
 
@@ -78,9 +78,8 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	defer o.mu.Unlock()
 	o.polls++
 
-	// Find the earliest time at which a broker could have started naming a new coordinator. The brokers are polled in turn,
-	// so each could have switched unnoticed right after its last poll. Use the poll time of the broker that has gone
-	// unchecked the longest.
+	// Find the earliest time at which a key's coordinator could have changed. The brokers are polled in turn, and any of
+	// them may have changed its answer right after it was last polled. So take the oldest of the brokers' last poll times.
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {
@@ -290,9 +289,9 @@ func (l *lossTest) ask(ctx context.Context, caller int) {
 	l.witnesses.take(l.oracle, caller, begin, resp, err)
 }
 
-// lose takes a broker down with the function "away", and waits until its keys have moved to other brokers. It then
-// verifies the effect on the callers with "check", and restores the broker with "back". Finally, it waits until coordsvc
-// uses the broker again, and the broker is back in sync. If "away" already restarts the broker, "back" may be nil.
+// lose calls away to take a broker down, and waits until the broker's keys have moved to other brokers. It then calls
+// check to verify the effect on the callers, and back to restore the broker. Finally, it waits until coordsvc uses the
+// broker again, and the broker is in sync. If away already restarts the broker, back may be nil.
 func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)

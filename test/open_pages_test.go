@@ -41,8 +41,9 @@ func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	// Suppose that all ten pages started loading at once. They would share one copy of the brokers' group lists, and use
-	// little memory. So start them one by one and leave them all open, to make the service hold ten copies.
+	// Put the service under memory pressure by making it hold ten copies of the brokers' group lists. Load ten console
+	// pages, each of which keeps waiting for the hung broker 3. Start them one by one, because pages that start together
+	// would share one copy.
 	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)

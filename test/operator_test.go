@@ -40,8 +40,8 @@ func newOperator(t *testing.T, cluster *kafkatest.Cluster) operator {
 	return operator{t, cluster, client, nil}.on("PLAINTEXT", "--timeout", "20s")
 }
 
-// on returns a copy of the operator that connects through the given listener, and whose flags are replaced by the given
-// ones.
+// on returns a copy of the operator that connects through the given listener. The copy uses the given flags instead of the
+// operator's own.
 func (o operator) on(listener string, flags ...string) operator {
 	o.flags = slices.Concat(flags, []string{"--kafka-brokers", strings.Join(o.cluster.BootstrapOf(listener), ",")})
 	return o

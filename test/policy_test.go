@@ -22,8 +22,8 @@ import (
 func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}
-	// This test ends by checking that "explain" caches the similar id that it suggests for an unknown group. The service
-	// caches suggestions only in a cluster with many groups, so add thousands.
+	// Add thousands of groups, because the service caches suggestions only in a large cluster. A suggestion is the similar
+	// group id that "explain" offers for an unknown group. This test ends by checking that it is cached.
 	for n := range 5_000 {
 		groups = append(groups, fmt.Sprint("secret-", n))
 	}

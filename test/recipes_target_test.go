@@ -24,8 +24,8 @@ var (
 	waitingExample = regexp.MustCompile(`(?m)^ +coordsvc .*--wait (.*\\\n)*.*`)
 )
 
-// restartRecipes returns, as shell scripts, the examples in the manual and the help texts that check a cluster before or
-// after a broker restart.
+// restartRecipes returns the documented shell scripts that check a cluster before or after a broker restart. It takes them
+// from the manual and from the help texts.
 func restartRecipes(t *testing.T) map[string]string {
 	t.Helper()
 	const page = "../docs/rolling-restart.md"

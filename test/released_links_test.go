@@ -14,15 +14,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedLinks is the file that lists the links to the manual that have shipped in a released binary, alert or chart.
+// releasedLinks is the file that lists every link from a released binary, alert or chart into the manual.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
 
 var (
 	manualLink = regexp.MustCompile(`\bdocs/[a-z-]+\.md(?:#[a-z0-9_-]+)?`)
-	// pageConstant matches a Go constant that holds the URL of a page of the manual. Other constants append anchors to
-	// such a URL.
+	// pageConstant matches a Go constant that holds the URL of a page of the manual. The test needs these constants because
+	// other constants build links from them, by appending an anchor.
 	pageConstant = regexp.MustCompile(`(\w+) += "https://\S+/(docs/[a-z-]+\.md)"`)
 )
 

@@ -25,14 +25,14 @@ type release struct {
 	// transactionError and shareError are the error reasons expected from lookups of TRANSACTION and SHARE keys, or "" if
 	// the lookups succeed. Group lookups succeed on every version.
 	transactionError, shareError string
-	// dialTimeout replaces the default of 5 s, unless it is zero. Kafka 0.9.0 never responds to ApiVersions, so each new
-	// coordsvc process has to wait for this timeout.
+	// dialTimeout, if not zero, replaces coordsvc's default dial timeout of 5 s. A shorter timeout speeds up the tests on
+	// Kafka 0.9.0. That version never responds to ApiVersions, so each new coordsvc process waits out the whole timeout.
 	dialTimeout time.Duration
 	// brokers is the number of brokers to start (default 1), and bulk is the number of keys in a large call (default
 	// 1,000).
 	brokers, bulk int
-	// stopsBroker makes TestKafkaLookups also test lookups while a broker stops (see [manyKeysWhileBrokerStops]). For Kafka
-	// 2.4.1 and 4.4.0, TestKafkaElectsTheLeadersThatOkToStopPredicted covers that case instead.
+	// stopsBroker makes TestKafkaLookups also test lookups while a broker stops (see [manyKeysWhileBrokerStops]). Kafka
+	// 2.4.1 and 4.4.0 don't set it, because TestKafkaElectsTheLeadersThatOkToStopPredicted runs that check for them.
 	stopsBroker bool
 	// partitions is the partition count of each internal topic. Zero means kafkatest.FewPartitions.
 	partitions int
@@ -241,7 +241,7 @@ func expectationsFor(t *testing.T, version string) release {
 
 // The list "releases" has hard-coded lookup results for each Kafka version. The test empties that list, so that
 // expectationsFor has to derive the results, as it does for an unlisted version.
-func TestHarnessPredictsLookupResultsForEachKafkaVersion(t *testing.T) {
+func TestComputedLookupExpectationsMatchTheTableOfKafkaVersions(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

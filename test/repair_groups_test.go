@@ -89,9 +89,9 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves the offsets of the streams group and the share group forward, so that the repair has to move
-// them back. The repair will truncate "orders" to the length of its stale replica. The test doesn't know that length
-// exactly, so truncationOffset is an upper bound. Both groups get an offset beyond that bound.
+// advanceStoppedGroups moves the offsets of the streams group and the share group forward, so that the repair must rewind
+// them. The repair truncates "orders" to the end of an out-of-date replica's log. The test knows only that this end is at
+// most truncationOffset, so it gives both groups an offset beyond truncationOffset.
 func (in *incident) advanceStoppedGroups(truncationOffset int64) {
 	if in.stopped == nil {
 		return

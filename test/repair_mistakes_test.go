@@ -48,8 +48,9 @@ func (in *incident) saveAfterElection() {
 	require.Equal(in.t, saved, in.term.read("before.json"))
 }
 
-// enlargeCut adds partitions to cut.json, the file in which the repair records where each log was truncated. It adds so
-// many that the content no longer fits into one command-line argument. The later steps of the repair must still work.
+// enlargeCut adds 3,000 partitions to cut.json, the file in which the repair records where each log was truncated. The
+// content is then too large for one command-line argument, so the test fails if a later repair step passes it as an
+// argument instead of reading the file.
 func (in *incident) enlargeCut() {
 	var cut map[string]int64
 	require.NoError(in.t, json.Unmarshal([]byte(in.term.read("cut.json")), &cut))

@@ -43,8 +43,8 @@ func (in *incident) followSteps(text string) {
 }
 
 // do performs one step of docs/repairs.md. Some steps need more than shell commands, such as stopping the clients. The
-// table below recognizes those steps by a phrase in their text. So the test stops and starts clients only where the
-// document says to. Every other step must have shell commands, which run as written.
+// table below recognizes those steps by a phrase in their text, so that the document, not the test, decides when they
+// happen. Every other step must have shell commands, which run as written.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){

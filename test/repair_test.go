@@ -35,8 +35,8 @@ const (
 // Afterward, each consumer must have read every record that is in its topic. By default, the test only replaces a broker,
 // on the newest Kafka version. Run all repairs with make test-repairs.
 //
-// Some repairs export the offsets of streams groups, with the shell function streams_offsets from docs/repairs.md. That
-// function works around three limits of Kafka's tools:
+// TestKafkaRepairs tests the repairs in docs/repairs.md. Some of them export the offsets of streams groups with that page's
+// shell function streams_offsets, which works around three limits of Kafka's tools:
 //   - kafka-streams-groups.sh omits repartition topics, so the function uses kafka-consumer-groups.sh.
 //   - The flag --all-groups omits streams groups, so the function passes each group by name.
 //   - An export includes group names only if it covers several groups. The function adds a made-up group, so that there
@@ -322,9 +322,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain elects yet another leader for "orders", to try to mislead the repair. Suppose that the repair's
-// election truncated the log at offset 100, so leader epoch 5 begins there. The extra election then starts epoch 6 at
-// offset 300. The repair must take the truncation offset from epoch 5, and ignore epoch 6.
+// changeLeaderAgain elects yet another leader for "orders" after the repair's own election, to try to mislead the repair.
+// Suppose that the repair's election truncated the log at offset 100, and began leader epoch 5 there. The extra election
+// begins epoch 6 at offset 300. The repair must still find the truncation offset 100, and not 300.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)

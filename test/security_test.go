@@ -85,7 +85,8 @@ func startSecured(t *testing.T, version string, oidc *oidctest.Server) *securedC
 	}
 	for name, certificate := range map[string]kafkatest.Certificate{"tls": broker, "mtls": broker, "expired": expired, "elsewhere": elsewhere, "secure": broker} {
 		prefix := "listener.name." + name + ".ssl."
-		// Put the keys directly into the broker config, because Kafka 2.8 requires keys in files to be encrypted.
+		// Put the private keys directly into the broker config, because Kafka 2.8 accepts a PEM file only if its
+		// key is encrypted.
 		properties[prefix+"keystore.type"], properties[prefix+"truststore.type"] = pemType, pemType
 		properties[prefix+"keystore.key"] = string(certificate.KeyPEM)
 		properties[prefix+"keystore.certificate.chain"] = string(certificate.CertPEM)
@@ -143,7 +144,8 @@ func (s *securedCluster) write(t *testing.T, name string, content []byte) string
 	return path
 }
 
-// adminClient returns a Kafka client that connects without authentication, and so has the same principal as the brokers.
+// adminClient returns a Kafka client with the same principal as the brokers, ANONYMOUS. Like them, it doesn't
+// authenticate.
 func (s *securedCluster) adminClient(t *testing.T) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...))

@@ -118,7 +118,7 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	asking.Wait()
 	peak := service.peakRSS(t)
 	t.Logf("outcomes %v, the last of each after %v; at most %d MiB of memory", counts, took, peak>>20)
-	// A call that times out can also end with Unavailable, if the machine is so busy that the stub doesn't accept a
+	// A call that times out can also end with Unavailable, if the machine is so busy that the stub broker doesn't accept a
 	// connection in time.
 	late := counts[codes.DeadlineExceeded] + counts[codes.Unavailable]
 	require.Equal(t, callers, counts[codes.ResourceExhausted]+late)

@@ -106,8 +106,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
 
-	// The first probe must run before Kafka notices the crash, so skip the initial delay. This order is realistic, because a
-	// real cluster's session timeout can be longer than the delay.
+	// The first probe must run before Kafka notices the crash, so skip the initial delay. A probe can run that
+	// early in a real cluster too. Kafka notices a crash only after the broker's session timeout, which can be
+	// longer than the initial delay.
 	probe.initialDelay = 0
 
 	killed.Kill()
@@ -125,8 +126,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
 	// coordsvc must not report a healthy cluster until the killed broker's partition has a new leader. So check the leader
-	// as soon as the first "healthy" report appears. By the time the probe finishes, Kafka may have elected a leader anyway.
-	// The test would then miss a report that came too early.
+	// as soon as the first "healthy" report appears. A check after the probe has finished could miss a report that came too
+	// early, because Kafka may have elected a leader in the meantime.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probeEventTimeout, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

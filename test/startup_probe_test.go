@@ -79,9 +79,8 @@ func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	require.Positive(t, responses.count(saysHealthy))
 }
 
-// A single healthy result can be wrong. Suppose that broker 2 crashes, and comes back in time to respond during the same
-// call. coordsvc may combine that response with Metadata from before Kafka noticed the crash. That call reports a healthy
-// cluster, and only the next call finds the lagging replicas.
+// The probe must wait for consecutive healthy results, because a single one can be wrong. If a broker crashes and restarts
+// during one call, coordsvc may still see the ISRs from before the crash.
 func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int64
@@ -95,7 +94,7 @@ func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	probe.start(t).requireWaitsFor(responses, saysHealthy, 3)
 }
 
-func TestStartupProbeEventuallyPassesEvenIfCoordsvcIsDown(t *testing.T) {
+func TestBrokerStartupProbeStopsWaitingAndPassesIfCoordsvcIsDown(t *testing.T) {
 	t.Parallel()
 	const timer = time.Second
 	for name, coordsvc := range map[string]string{
@@ -127,8 +126,9 @@ func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	patient := probe.start(t)
 	patient.requireWaitsFor(&patient.output, refused, 20) // 20 refused connections take 1 s, far beyond the 100 ms timer
 
-	// A broker's port can stay closed for a long time while the broker loads its logs. So the script must never give up on
-	// the port by itself. Shorten the kubelet's timeout, and check that this timeout is what ends the script.
+	// A broker's port can stay closed for a long time while the broker loads its logs. The probe's script must therefore
+	// wait for the port without a time limit of its own. To check this, give the simulated kubelet a short timeout. The
+	// script must keep waiting until the kubelet kills it.
 	probe.timeout = 5 * timer
 	require.ErrorIs(t, probe.attempt(t.Context(), new(transcript)), context.DeadlineExceeded)
 
@@ -154,8 +154,8 @@ func runBash(t *testing.T, script string, env ...string) (string, error) {
 	return string(out), err
 }
 
-// The probe searches the response for "whole":true, and a response can quote names from the request or from Kafka. Such a
-// name must not fool the probe. It can't, because JSON escapes the quotation marks in the name.
+// The probe searches the response for the text "whole":true. A response can also contain names from the request or from
+// Kafka, and a name could include that text. This must not fool the probe: JSON escapes the quotation marks in a name.
 func TestStartupProbeIsNotFooledByTextThatLooksLikeSuccess(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
@@ -173,7 +173,7 @@ func TestStartupProbeIsNotFooledByTextThatLooksLikeSuccess(t *testing.T) {
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestStartupProbeCannotMatchTheWrongJSONField(t *testing.T) {
+func TestJSONFieldNameThatTheStartupProbeSearchesForIsUniqueInTheResponse(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {

@@ -20,8 +20,9 @@ var (
 	commandOrMetric = regexp.MustCompile("`coordsvc [a-z -]+|coordsvc_[a-z_]+")
 )
 
-// TestAlertsHaveRunbooks checks that each alert links to a runbook with all four parts, that the runbook has the commands
-// and metrics from the alert's description, and that docs/troubleshooting.md names only alerts that exist.
+// TestAlertsHaveRunbooks checks that each alert links to a runbook. The runbook must have the parts in runbookParts, and
+// the commands and metrics from the alert's description. The test also checks that docs/troubleshooting.md names only
+// alerts that exist.
 func TestAlertsHaveRunbooks(t *testing.T) {
 	const publicPage = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md"
 	page, err := os.ReadFile(troubleshooting)
@@ -59,7 +60,7 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 
 // A reader who follows a link in one of coordsvc's messages lands in the middle of docs/repairs.md, and misses the section
 // "Before you begin". So each linked section must have a "Conditions" paragraph that links back to "Before you begin".
-func TestRepairInstructionsLinkToTheirPrerequisites(t *testing.T) {
+func TestSectionsOfTheRepairGuideLinkToBeforeYouBegin(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	// fetchBytes limits the size of a producer's batch and of a replica's fetch. It is small because Kafka applies a
-	// replication throttle only between fetches.
+	// fetchBytes limits the size of a producer's batch and of a replica's fetch. Kafka applies a replication throttle only
+	// between fetches, so one large fetch would let a throttled replica catch up at once.
 	fetchBytes   = 32 << 10
 	minISRConfig = "min.insync.replicas"
 )
 
 // The test checks that a rolling restart guarded by ok-to-stop breaks no writes, and that ok-to-stop gives the right
-// verdict for each state of an application's topic. The Kafka 2.7 cluster has an authorizer, with coordsvc as a super
-// user.
-func TestKafkaRollingRestartGuardedByOkToStopBreaksNoWrites(t *testing.T) {
+// verdict for topics that are, for example, lagging or being reassigned. The Kafka 2.7 cluster has an authorizer, with
+// coordsvc as a super user.
+func TestKafkaNoWriteFailsInARollingRestartGuardedByOkToStop(t *testing.T) {
 	t.Parallel()
 	for version, properties := range map[string]map[string]string{
 		"2.7.2": {"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"},
@@ -181,8 +181,8 @@ func TestKafkaMinISRThatBlocksOffsetCommitsIsDetected(t *testing.T) {
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			// RequireReal skips the test unless the given version is in the Makefile's KAFKA_VERSIONS. The two versions under
-			// test aren't in that list. So pass 3.7.2, a listed version, as a stand-in.
+			// RequireReal would skip both versions under test, because they aren't in the Makefile's KAFKA_VERSIONS. Pass 3.7.2
+			// instead, which is in that list, so that this test runs whenever the tests for 3.7.2 do.
 			kafkatest.RequireReal(t, "3.7.2")
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")

@@ -26,9 +26,11 @@ const zooKeeperDown = "ZooKeeper is probably down"
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 
-	// Test both sides of Kafka 2.8, which changed two things. The first concerns lookups whose internal topic is missing.
-	// Before 2.8, all of them wait for ZooKeeper. In 2.8, a broker lets only one per topic wait. The second concerns
-	// Metadata. Before 2.8, coordsvc has to request it for all topics, and concurrent checks share that request.
+	// Test both 2.7 and 2.8, because Kafka 2.8 changed two things:
+	//   - Before 2.8, every lookup whose internal topic is missing waits for ZooKeeper. From 2.8 on, only one such lookup per
+	//     topic waits on each broker.
+	//   - Before 2.8, coordsvc has to request Metadata for all topics, and its concurrent checks share that request. From
+	//     2.8 on, it can request just the topics that it needs.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
