@@ -103,7 +103,7 @@ func TestConsoleShowsALoadingMessageUntilASlowResultArrives(t *testing.T) {
 	b.await(`document.title === "Broker 2 is the coordinator for billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
 }
 
-func TestStartPageFormDoesNotMoveWhileLoadingOnAPhone(t *testing.T) {
+func TestLookupFormKeepsItsPositionOnAPhoneWhenResultsLoad(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.do(chromedp.EmulateViewport(390, 800))
 	b.site.Hung.Lock()

@@ -10,7 +10,7 @@ import (
 
 const tableShown = `document.querySelector("table")?.checkVisibility()`
 
-func TestBrowserPaintsThePageBeforeRenderingALongTable(t *testing.T) {
+func TestConsoleShowsLongTablesOnlyAfterTheFirstFrame(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,

@@ -19,9 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// stopwatch is a script that reports a page's [loadTimes] to the test. The browser reports paint times for elements that
-// have the attribute "elementtiming". So the script adds such an element once the page has loaded. That element's paint
-// time counts as the time when the page was complete.
+// stopwatch is a script that reports a page's [loadTimes] to the test. To measure when the page is complete, it waits
+// until the page has loaded, adds one more element, and takes that element's paint time. The element needs the attribute
+// "elementtiming", so that the browser reports this time.
 const stopwatch = `(async () => {
   const when = (type, name) => new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName(name)
     .forEach((entry) => done(entry.startTime))).observe({type}));
