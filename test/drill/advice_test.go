@@ -80,8 +80,9 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
 		}
 	case checkControllers:
-		// A working quorum can look lost to a broker that is cut off from the controllers, or is waiting for a frozen
-		// controller. So accept the advice to check the controllers in those cases too.
+		// coordsvc learns about the quorum through a broker. Even a working quorum can look lost if that broker is cut off
+		// from the controllers, or is waiting for one controller that is frozen. So accept the advice to check the controllers
+		// in those cases too.
 		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
 		if r.usesZooKeeper() || !looksLost {
 			return "no controller quorum is down"
@@ -98,8 +99,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 // objectionToStart returns why coordsvc's advice to start a broker is wrong, or "" if the advice is acceptable. For
 // example, no broker can start while the dedicated controller is down.
 func (r *round) objectionToStart(b diagnosis) string {
-	// Suppose that ZooKeeper is down, but the command couldn't notice. Advising a broker start is then excusable. So object
-	// only if the diagnosis mentions ZooKeeper.
+	// While ZooKeeper is down, advice to start a broker is wrong. But coordsvc may not have noticed the outage. So object
+	// only if its diagnosis mentions ZooKeeper, which shows that it suspected one.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:

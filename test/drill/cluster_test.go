@@ -42,8 +42,8 @@ var shortTimeouts = map[string]string{
 	"request.timeout.ms":                            "5000",
 }
 
-// A cluster is a real Kafka cluster with three brokers, which the drill reuses for many states. With KRaft, either every
-// broker is also a controller, or there is one dedicated controller.
+// A cluster is a real Kafka cluster with three brokers, which the drill reuses for many scenarios (see [state]). With
+// KRaft, either every broker is also a controller, or there is one dedicated controller.
 type cluster struct {
 	*kafkatest.Cluster
 	ctx       context.Context
@@ -167,8 +167,8 @@ func eventually(timeout time.Duration, try func() error) error {
 	}
 }
 
-// every calls step repeatedly in the background, and waits for interval before each call. The returned function ends the
-// loop, after waiting for any call in progress.
+// every starts a background loop that waits for interval, calls step, and repeats. The returned function waits for any
+// call of step that is in progress, and ends the loop.
 func every(interval time.Duration, step func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {

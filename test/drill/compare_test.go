@@ -84,17 +84,17 @@ func (r *run) steady() (found survey, err error) {
 			return err
 		}
 
-		// At this point, Kafka is supposed to be healthy, so also wait until every broker and replica really is.
+		// No fault affects Kafka itself at this point. So also wait until all brokers are up and all replicas are in sync.
 		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
 	return found, err
 }
 
-// checkBrokersAgreeOnLeaders returns an error unless all working brokers report the partition leaders that the [survey]
-// recorded. Those leaders came from the Metadata of a single broker. On a busy machine, another broker can be half a
-// second behind. coordsvc can't detect that lag, so the drill waits until the brokers agree. The check is skipped while
-// the quorum is lost.
+// checkBrokersAgreeOnLeaders returns an error unless all working brokers report the same partition leaders as the
+// [survey]. The survey reads only one broker's Metadata, and on a busy machine the others can be half a second behind.
+// coordsvc can't detect that lag, and might give an outdated answer that the drill would count as wrong. So the drill
+// retries until this check passes. The check is skipped while the quorum is lost.
 func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
 	if r.quorumIsLost() { // without a controller, some brokers may never learn of the last change
 		return nil
@@ -164,8 +164,8 @@ func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
 	}
-	// Suppose that a partition accepted writes earlier, but rejects them now. coordsvc's requests may be the cause. Fail the
-	// drill unless the partition recovers within changeTimeout.
+	// If a partition accepted writes earlier but now rejects them, coordsvc's requests may be the cause. So fail the drill
+	// unless the partition recovers within changeTimeout.
 	if err := eventually(changeTimeout, func() error { return r.witness.survey().failure(before) }); err != nil {
 		r.wrong = append(r.wrong, fmt.Sprint("after the questions, ", err))
 	}
@@ -173,7 +173,8 @@ func (r *run) unchangedSince(before survey) bool {
 }
 
 // tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. The drill asks about each
-// broker several times. One SAFE answer is enough to qualify a broker, because an operator would have acted on it.
+// broker several times, and the answers may differ. A single SAFE answer is enough for tryStop to pick a broker, because
+// an operator would have acted on that answer.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {
@@ -188,8 +189,8 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		}
 	}
 
-	// Suppose that a faulty broker is already out of sync. Stopping it changes little, so a wrong SAFE answer could go
-	// unnoticed. So prefer to stop a healthy broker.
+	// Prefer to stop a healthy broker, because a faulty one may already be out of sync. Stopping that one would change
+	// little, so a wrong SAFE answer could go unnoticed.
 	candidates := slices.Concat(sound, faulty)
 	if len(candidates) == 0 {
 		return

@@ -46,8 +46,9 @@ func (r *run) proxied() []*kafkatest.Broker {
 	return nil
 }
 
-// startProxies starts a separate proxy for each kind of [caller], if the run needs proxies. With a shared proxy, the
-// service could use up the faults that are meant for a coordsvc command, or the reverse. Call closeProxies afterward.
+// startProxies starts a separate proxy for each kind of [caller], if the run needs proxies. Some faults disrupt only a set
+// number of responses. With a shared proxy, the service could get all the disruptions that are meant for a coordsvc
+// command, or the reverse. Call closeProxies afterward.
 func (r *run) startProxies() error {
 	r.proxies = map[caller]*proxy{}
 	if r.proxied() == nil {

@@ -82,8 +82,8 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether coordsvc may mistake a cut-off broker for a stopped one. Suppose that broker 2 is cut off, and
-// coordsvc can't learn its address. coordsvc then has no way to see that broker 2 is running, so looksDown returns true.
+// looksDown reports whether coordsvc may mistake a running broker for a stopped one. Kafka drops a broker from Metadata if
+// it is cut off from the controllers or ZooKeeper. The broker then looks stopped, unless coordsvc can learn its address.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

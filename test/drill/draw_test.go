@@ -90,8 +90,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 		s.topics[i].min = 1
 	}
 
-	// For about 2 in 10 seeds, raise min.insync.replicas to 2 for some topics, which can make the stop unsafe. coordsvc is
-	// most likely to answer SAFE by mistake in such borderline states.
+	// For about 2 in 10 seeds, raise min.insync.replicas to 2 for some topics, which can make it unsafe to stop a broker.
+	// ok-to-stop is most likely to answer SAFE by mistake in such borderline states.
 	switch random.IntN(10) {
 	case 0:
 		s.internalMin = 2
@@ -102,9 +102,9 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// The fault may lose or delay the responses of one of these APIs. Its effect must end when the fault ends.
-	// So don't add an API whose requests can block a broker's handler thread. After one lost response,
-	// coordsvc would avoid that API for a while.
+	// The fault may lose or delay the responses of one of these APIs. The drill expects coordsvc to recover as soon as the
+	// fault ends. So don't add an API whose requests can block a broker's handler thread: after one lost response, coordsvc
+	// stops using that API for a while.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -144,8 +144,9 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	s.faults = []fault{{kind: suspendHandlers, broker: role(roles[0])}}
 	s.secure = s.inSecondHalf()
-	// Kill a second broker only without TLS. TLS puts a proxy in front of every broker, and the proxy would still accept
-	// connections for the dead broker.
+	// Kill a second broker only without TLS. With TLS, the drill puts a proxy in front of every broker. That
+	// proxy would still accept connections for the dead broker, so coordsvc wouldn't get the refused
+	// connection that shows a broker is down.
 	if !s.secure && random.IntN(3) == 0 {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}
@@ -159,9 +160,9 @@ func (s *state) pickSlowBroker(random *rand.Rand) {
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
 
-	// For half of the seeds, also kill another broker, so that wrong advice does real harm. With KRaft, the
-	// three brokers are also the controllers. Restarting the slow broker would then leave only one controller
-	// running, which breaks the quorum.
+	// For half of the seeds, also kill another broker. If coordsvc then wrongly advised restarting the slow broker, that
+	// would do real harm. With KRaft, the three brokers are also the controllers, so the restart would leave only one
+	// running, and break the quorum.
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}
@@ -177,7 +178,7 @@ func (s *state) pickSlowStart(random *rand.Rand) {
 // SAFE from an outdated ISR.
 func (s *state) pickTransient(random *rand.Rand, how kind) {
 	// Never pick the active controller (role 0), because the fault would cause a controller election. During an election,
-	// coordsvc refuses every stop. Its check of the ISR would then go untested.
+	// ok-to-stop never answers SAFE, whatever the ISR. So the drill would not test whether coordsvc checks the ISR.
 	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
 	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica
 	s.leaveRoomForStop()
@@ -215,7 +216,7 @@ func TestRandomFaultGeneratorProducesEveryKindOfFault(t *testing.T) {
 
 // Any 60 consecutive seeds must cover these faults on every Kafka version: stuck request handlers, a slow broker, a slow
 // start, a quick restart and a brief pause. The seeds must also kill a dedicated controller on both KRaft versions.
-func TestRandomFaultGeneratorRegularlyHangsSlowsAndRestartsBrokers(t *testing.T) {
+func TestRandomFaultsRegularlyIncludeHungSlowAndRestartedBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
 		for seed := first; seed < first+60; seed++ {

@@ -95,8 +95,9 @@ func chooseSeeds(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-// queueOf returns the scenarios (see [state]) that the seeds generate for one Kafka version. It groups the scenarios that
-// have a dedicated controller, so that the drill has to start fewer clusters.
+// queueOf returns the scenarios (see [state]) that the seeds generate for one Kafka version. Some scenarios need a cluster
+// with a dedicated controller. Within each batch of seeds, those come last, so that the drill has to switch to a new
+// cluster less often.
 func queueOf(release string, seeds []uint64) <-chan state {
 	const batchSize = 100 // small enough that even a short drill tests both kinds of cluster
 	queue := make(chan state, len(seeds))

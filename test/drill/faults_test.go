@@ -134,9 +134,9 @@ func (r *run) suspendHandlers(b *kafkatest.Broker) error {
 	return nil
 }
 
-// damage writes a corrupt record to a partition of __consumer_offsets, and makes the broker load that partition as its
-// new leader. Kafka 4 then refuses requests for the partition's groups. Older versions serve the groups without their
-// offsets.
+// damage writes a corrupt record to a partition of __consumer_offsets. It then makes broker b the partition's leader, so
+// that b has to load the record. Kafka 4 then refuses requests for the partition's groups. Older versions serve the groups
+// without their offsets.
 func (r *run) damage(b *kafkatest.Broker) error {
 	p := topicPartition{offsetsTopic, (b.ID + 1) % brokers} // a partition whose second replica is on b
 	original := replicasOf(p.partition, brokers)

@@ -27,8 +27,8 @@ type brokerHealth struct {
 // long-running service gets that much time, because a CLI command exits too soon.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
-// compareBrokerHealth checks the broker states that coordsvc reported in list against the brokers' real states. If list
-// omits a broker, that counts as reporting the broker as UP.
+// compareBrokerHealth compares the broker states that coordsvc reported with the real states. A broker that is missing
+// from the list counts as reported UP.
 func (r *round) compareBrokerHealth(question string, by caller, list []brokerHealth) {
 	for _, b := range r.Brokers() {
 		health := brokerHealth{State: "UP"}

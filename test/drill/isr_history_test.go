@@ -8,8 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// finishTime is a grace period after an ISR shrinks, during which coordsvc may still answer SAFE or "healthy". The ISR may
-// have shrunk just after coordsvc read it. The drill can't tell, because it sees only when the answer arrives.
+// finishTime is a grace period after an ISR shrinks, during which coordsvc may still answer SAFE or "healthy". Such an
+// answer is correct if coordsvc read the ISR just before it shrank. The drill doesn't know when coordsvc read the ISR,
+// only when the answer arrived.
 const finishTime = time.Second
 
 // An isrSample is one reading of a partition's ISR. The drill stops or pauses one of the three brokers, and reads the ISR
@@ -23,8 +24,8 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long the ISR had been shrunk at queryTime. Suppose that the ISR shrinks to just the leader at
-// 12:00:05, and stays that way. For a queryTime of 12:00:08, the result is 3 seconds.
+// shrunkFor returns how long the ISR had held only the leader, as of queryTime. For example, if the ISR shrinks to the
+// leader at 12:00:05 and stays that way, the result for a queryTime of 12:00:08 is 3 seconds.
 func (h isrHistory) shrunkFor(queryTime time.Time) (age time.Duration) {
 	// The ISR may have grown again since the last sample before queryTime. So start at the next sample, which must confirm
 	// that the ISR is still shrunk. Then walk back through the earlier samples to find out when it shrank.
@@ -41,7 +42,7 @@ func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }
 
-func TestFaultInjectionHarnessGivesOkToStopOneSecondToNoticeAnISRShrink(t *testing.T) {
+func TestSafeVerdictIsToleratedForOneSecondAfterTheISRShrinks(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		endedMillis int64

@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The brokers have a separate listener for SCRAM logins. The drill's proxy terminates TLS, because the proxy needs less
-// CPU for TLS than a broker's JVM does.
+// These constants describe the brokers' separate listener for SCRAM logins. That listener doesn't use TLS. The drill's
+// proxy terminates TLS instead, because it needs less CPU for that than a broker's JVM does.
 const (
 	loginListener = "LOGIN"
 	mechanism     = "SCRAM-SHA-256"

@@ -17,8 +17,8 @@ type lookups struct {
 	}
 }
 
-// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. The service doesn't
-// learn that from lookups, but only from its pings (every 5 seconds) and its Metadata refreshes (about every 3 seconds).
+// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. Lookups don't
+// reveal this. Only the service's pings (every 5 seconds) and its Metadata refreshes (about every 3 seconds) do.
 const noticeTime = 6 * time.Second
 
 func (r *round) lookup(question, keyType string) error {
@@ -49,8 +49,8 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
 
-	// If the quorum is lost and a broker is cut off, nobody can tell which broker has the newest Metadata. So accept a
-	// coordinator that differs from the leader that the drill found.
+	// A key's coordinator should be the leader of the key's partition, as found by the drill. But if the quorum is lost and
+	// a broker is cut off, nobody can tell which broker has the newest Metadata, so accept a different coordinator.
 	undecidable := r.quorumIsLost() && len(r.cutOff()) > 0
 	for i, result := range answer.Results {
 		about := question + ", " + result.Key

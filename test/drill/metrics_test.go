@@ -129,7 +129,7 @@ func (r *round) compareMetrics() {
 	}
 }
 
-func TestAlertRulesUseTheMetricsThatTheFaultInjectionTestChecks(t *testing.T) {
+func TestMetricsCheckedDuringFaultInjectionAreUsedByAlertRules(t *testing.T) {
 	rules, err := os.ReadFile("../../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 	var states []string

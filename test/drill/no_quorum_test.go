@@ -35,9 +35,9 @@ func (r *round) requireRefusal(question string, answer verdict) {
 	}
 }
 
-// compareFatesWithoutQuorum checks the prediction (the "fate") for each partition in an answer of ok-to-stop. Suppose that
-// the controller quorum is lost, and broker b is an in-sync follower of a working partition. If b stops, the ISR can't
-// shrink, so the leader waits forever for b. That partition's fate must therefore be COMMITS_FAIL.
+// compareFatesWithoutQuorum checks what ok-to-stop predicts for each partition (its "fate"). The fate must be COMMITS_FAIL
+// if the partition accepts writes now and has broker b as an in-sync follower. The ISR can't shrink without the controller
+// quorum, so once b stops, the leader would wait for it forever.
 func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, answer verdict) {
 	var predicted []topicPartition
 	for _, listed := range answer.Partitions {

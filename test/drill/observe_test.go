@@ -55,8 +55,9 @@ func (c *cluster) observeFetches(id int32) string {
 	return fmt.Sprintf("last metadata fetch: %s; last caught up: %s", ago(replicas[i].LastFetchTimestamp), ago(replicas[i].LastCaughtUpTimestamp))
 }
 
-// awaitNoFetches waits until the controller quorum has had no metadata fetch from a stopped broker for a few seconds.
-// Until then, the broker looks like a starting one, which fetches metadata but doesn't serve clients yet.
+// awaitNoFetches waits until the stopped broker's last metadata fetch from the controller quorum is a few seconds old.
+// Until then, the broker looks like a starting one, which fetches metadata but doesn't serve clients yet. There is no wait
+// unless the broker is a voter in a working KRaft quorum.
 func (r *run) awaitNoFetches(id int32) error {
 	const silence = 3 * time.Second // longer than controller.quorum.fetch.timeout.ms
 	if r.usesZooKeeper() || r.quorumIsLost() {

@@ -83,9 +83,9 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll keeps running ok-to-stop and is-whole in the background. Suppose that one call is stuck just when Kafka drops a
-// broker from the cluster. To test that moment anyway, poll starts a new call every pollInterval, without waiting for
-// earlier calls. The returned function stops the polling and waits for all answers.
+// poll keeps running ok-to-stop and is-whole in the background. It starts a new call every pollInterval without waiting
+// for earlier calls, so that a stuck call can't make it miss a brief state, such as the moment when Kafka drops a broker
+// from the cluster. The returned function stops the polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0
@@ -108,8 +108,8 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until each of the checks that p polls (see [gate]) has given a new answer for which isExpected returns
-// true. An answer is new if its call began after awaitNew was called.
+// awaitNew waits until each [gate] that p polls, such as ok-to-stop over REST, has given a new answer for which isExpected
+// returns true. An answer is new if its call began after awaitNew was called.
 func (p *poller) awaitNew(isExpected func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {
@@ -117,8 +117,8 @@ func (p *poller) awaitNew(isExpected func(call) bool) error {
 	})
 }
 
-// checkEachGate looks at the completed calls of each [gate] that p polls. It returns an error if a gate has no call for
-// which isExpected returns true.
+// checkEachGate returns an error unless every [gate] that p polls has at least one completed call that
+// satisfies isExpected.
 func (p *poller) checkEachGate(isExpected func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })

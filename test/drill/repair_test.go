@@ -48,8 +48,8 @@ func (r *run) repair() error {
 		}
 	}
 	if r.restoreLeaders() != nil {
-		// Restart all brokers and try again. In Kafka 2.8, a leader whose ZooKeeper session has expired sometimes stops adding
-		// replicas to the ISR for good.
+		// Restart all brokers and try again. In Kafka 2.8, after a leader's ZooKeeper session has expired, that leader
+		// sometimes never adds a replica to the ISR again.
 		for _, b := range r.Brokers() {
 			if err := r.restart(b); err != nil {
 				return err

@@ -13,7 +13,8 @@ import (
 // recoveryTimeout is how long coordsvc may take to report a healthy cluster again after the faults are repaired.
 const recoveryTimeout = 2 * time.Minute
 
-// A run is one execution of the scenario that its embedded [state] describes. It tracks which faults are active.
+// A run is one execution of a drill scenario. The embedded [state] describes the scenario, and the run
+// tracks which faults are active.
 type run struct {
 	state
 	*cluster
@@ -39,8 +40,8 @@ type run struct {
 	repairsAfterStart  []func() error // repair steps that need all brokers to be up
 }
 
-// play tests coordsvc in one state, and records the outcome in result. If play returns an error, the cluster can't be
-// reused.
+// play tests coordsvc in the scenario s, and records the outcome in result. If play returns an error, the
+// cluster can't be reused.
 func play(s state, c *cluster, p *program, result *result) error {
 	r := &run{state: s, cluster: c, result: result, program: p, down: map[int32]bool{}, frozen: map[int32]bool{}}
 	r.starting = map[int32]func(context.Context) error{}

@@ -14,17 +14,17 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role is a placeholder for a broker id. Suppose that the drill plans to kill the active controller. Kafka hasn't
-// elected one yet, so the plan says "role 0". If Kafka then elects broker 2, roles 0, 1 and 2 become brokers 2, 3 and 1.
-// Apart from being the controller, the brokers are interchangeable, because replicas are spread evenly. With a dedicated
-// controller, role 0 is broker 1.
+// A role is a placeholder for a broker id, needed because the drill plans its faults before Kafka has elected a
+// controller. Role 0 is the active controller, or broker 1 if the controller is dedicated. The other roles follow in order
+// of id: if Kafka elects broker 2, roles 0, 1 and 2 are brokers 2, 3 and 1. It doesn't matter which broker Kafka elects,
+// because replicas are spread evenly.
 type role int
 
 // String prints the roles as A, B and C.
 func (r role) String() string { return string(rune('A' + r)) }
 
-// A kind is a type of fault. The drill injects faults in the order of these constants. The early faults need a working
-// controller, and later faults may break the controller.
+// A kind is a type of fault. The drill injects faults in the order of these constants, because the first kinds need a
+// working controller, which the kinds further down may break.
 type kind int
 
 const (

@@ -47,9 +47,10 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether this repetition of the fault really tested coordsvc. Suppose that the follower catches up
-// before a stalled call ends. SAFE is then correct, so the call proves nothing (see [isrHistory.forbidsGoodAnswer]). If
-// any stalled call proves nothing, isConclusive returns false and notes the bad timing in the drill's report.
+// isConclusive reports whether this repetition of the fault really tested coordsvc. The drill delays some
+// calls on purpose, so that they end at a time when SAFE would be wrong (see
+// [isrHistory.forbidsGoodAnswer]). If that failed, for example because the follower had already caught up,
+// isConclusive returns false and notes the bad timing in the drill's report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.heldCallPoller.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

@@ -53,9 +53,9 @@ func (f *transientFault) writeWithoutFollower() error {
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 
-	// A follower may rejoin the ISR once its log reaches the high watermark. In Kafka 2.8, the watermark stays where it was
-	// when the ISR shrinks. The follower could then rejoin at once, but the drill needs it to stay out of sync. One more
-	// acks=all write moves the watermark past the follower's log.
+	// A follower may rejoin the ISR once its log reaches the high watermark. Kafka 2.8 doesn't advance the watermark when
+	// the ISR shrinks, so the follower's log still reaches it. But the drill needs the follower to stay out of sync. One
+	// more acks=all write moves the watermark past the end of the follower's log.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

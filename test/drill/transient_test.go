@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxHold is the longest time that the proxy holds back a response. It is shorter than the call's timeout, so that
-	// coordsvc still has time to answer, even if the broker is slow to come back.
+	// maxHold is the longest time that the proxy holds back a response while the drill restarts or pauses a broker. It is
+	// shorter than the call's timeout, so that coordsvc still has time to answer if that broker is slow to come back.
 	maxHold = longTimeout - 8*time.Second
 	// maxInconclusive is the number of inconclusive faults in a row at which the drill gives up. A fault is inconclusive if
 	// its timing was wrong, so that it tested nothing. That is common on a busy machine.
@@ -28,9 +28,9 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// heldCallPoller makes and records a few calls that last from before the fault until the broker is back. Regular polls
-	// rarely last that long. These calls read the ISR before it shrinks, so they show whether coordsvc answers from an
-	// outdated ISR.
+	// heldCallPoller makes and records a few calls that start before the fault and last until the follower is back. Regular
+	// polls rarely last that long. The fault shrinks the ISR after these calls have read it, so they show whether coordsvc
+	// answers from an outdated ISR.
 	heldCallPoller poller
 	// heldProxies stall the calls of heldCallPoller by delaying Kafka's ListGroups responses.
 	heldProxies map[caller]*proxy
@@ -147,8 +147,8 @@ func (f *transientFault) play() error {
 
 // interruptDuringHeldCalls tests whether coordsvc reads the ISR a second time before it answers. Suppose that a call reads
 // the ISR [1, 2], and then stalls because the drill withholds a Kafka response. The drill restarts or pauses follower 2,
-// so the ISR shrinks to [1]. The drill lets the call continue once broker 2 responds again, but is still out of sync. Only
-// a second look at the ISR can now reveal the fault.
+// so the ISR shrinks to [1]. When broker 2 is responding again but hasn't caught up yet, the drill lets the call continue.
+// Only a second look at the ISR can now reveal the fault.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.heldCallPoller.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)

@@ -21,7 +21,8 @@ const (
 var (
 	// alarm matches what coordsvc must never say about a healthy cluster.
 	alarm = regexp.MustCompile(`(is|are) down|Start broker|ommits fail`)
-	// ownTrouble matches an answer that reports coordsvc's own timeout or connection problem, and doesn't blame Kafka.
+	// ownTrouble matches the phrases with which coordsvc reports a timeout or connection problem of its own, as opposed to a
+	// problem in Kafka.
 	ownTrouble = regexp.MustCompile(`(?i)could not check|ran out of time|--timeout|not_checked|no connection became free|still connecting`)
 	// noResponse matches a message about a lost or late response. closedConnection matches a message about a
 	// closed connection.
@@ -75,8 +76,8 @@ func (r *run) playTrouble() error {
 }
 
 // askInTrouble checks coordsvc's answers while its connections to Kafka are disturbed, or while topics keep changing. It
-// injects these faults itself, and ends them before it returns. Silently dropped connections stay dead, because coordsvc
-// must replace them by itself.
+// injects these faults itself, and ends them before it returns. If the drill has silently dropped any of coordsvc's
+// connections, those stay dead, to test that coordsvc replaces them by itself.
 func (r *run) askInTrouble(found survey) (err error) {
 	defer r.network.heal()
 	for _, f := range r.faults {

@@ -25,9 +25,9 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether a slow broker can look hung to coordsvc. Suppose that broker 2 responds so late that two
-// probes time out. By design, coordsvc then gives up, and may say that commits fail on broker 2. The drill accepts that
-// answer, unless the call had a long timeout.
+// mayLookSilent reports whether coordsvc is allowed to mistake the broker for a hung one because it is slow. By design,
+// coordsvc gives up on a broker after two probes time out, and may then say that commits fail on it. The drill accepts
+// this mistake, unless it called coordsvc with a long timeout.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
 // zooKeeperLooksDown reports whether coordsvc may conclude that ZooKeeper is down even though it is running. By design,
@@ -74,9 +74,8 @@ func (r *run) faultyBrokers() (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// surelyWorking counts the partitions of a topic that coordsvc must report as working. A partition counts if it meets two
-// conditions. It accepted the drill's test write, and its leader responds within coordsvc's timeout (see
-// [run.mayLookSilent]).
+// surelyWorking counts the partitions of a topic that coordsvc must report as working. A partition counts if it accepted
+// the drill's test write and its leader responds within coordsvc's timeout (see [run.mayLookSilent]).
 func (r *run) surelyWorking(found survey, topic string) (count int) {
 	for p, a := range found {
 		if p.topic == topic && r.surelyWorks(a) {

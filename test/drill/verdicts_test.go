@@ -71,8 +71,9 @@ func (r *round) okToStop(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.diagnosis(question, service))
 }
 
-// okToStopIgnoring asks whether b may be stopped, and passes the ignored brokers as ignoreBrokers. An operator does this
-// after giving up on those brokers. Even then, a SAFE answer must mean that stopping b does no harm.
+// okToStopIgnoring asks whether b may be stopped, and tells coordsvc to disregard the brokers in ignored (the parameter
+// ignoreBrokers). An operator sets that parameter for brokers that are not expected to come back. Even with the parameter,
+// a SAFE answer must mean that stopping b does no harm.
 func (r *round) okToStopIgnoring(question string, b *kafkatest.Broker, ignored []int32) error {
 	var parameters strings.Builder
 	for _, id := range ignored {
@@ -189,8 +190,8 @@ func (r *round) noteHealth(question string, by caller, answer verdict) error {
 func (r *round) compareWhole() {
 	err := r.checkHealthy(r.found)
 	if err == nil && r.faulty {
-		// Creating a topic proves that the controller works. This check comes last, because the request blocks one of the
-		// controller's threads if ZooKeeper is down.
+		// Creating a topic proves that the controller works. If ZooKeeper is down, the request blocks one of the controller's
+		// threads, which could disturb any later check. So this check comes last.
 		name := fmt.Sprintf("drill-%d-new-%d", r.seed, len(r.created))
 		r.created = append(r.created, name)
 		err = r.create(kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: brokers})

@@ -88,8 +88,8 @@ func (s survey) working(topic string) (count int) {
 	return count
 }
 
-// failure returns an error if any write in the survey failed. It ignores partitions that already failed in the earlier
-// survey, which may be nil.
+// failure returns an error if any write in s failed. It ignores partitions that had already failed in the survey `before`.
+// Pass nil if there is no earlier survey.
 func (s survey) failure(before survey) error {
 	var failures []string
 	for p, a := range s {
