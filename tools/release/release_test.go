@@ -345,7 +345,8 @@ func requireUnit(t *testing.T, root string) {
 		out, err := exec.Command(analyze, "verify", "--man=no", "--recursive-errors=no", "--root="+root, unit).CombinedOutput()
 		require.NoError(t, err, string(out))
 		require.Empty(t, string(out))
-		// systemd rates a unit's exposure from 0.0 to 10.0 (no protection). A threshold of 15 allows at most 1.5.
+		// systemd rates a unit's exposure from 0.0 to 10.0 (no protection). --threshold counts in tenths, so 15
+		// allows at most 1.5.
 		out, err = exec.Command(analyze, "security", "--offline=yes", "--no-pager", "--threshold=15", "--root="+root, "coordsvc.service").CombinedOutput()
 		require.NoError(t, err, string(out))
 		t.Log(regexp.MustCompile(`Overall exposure level.*`).FindString(string(out)))
