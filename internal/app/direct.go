@@ -55,8 +55,8 @@ func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZo
 // fourth dial timeout leaves time to report the failure.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adapts the other timeouts in the settings to the time that a CLI command may take (lookup.default-timeout).
-// Call it before Connect.
+// FitTimeouts adapts the settings to lookup.default-timeout, which is how long a CLI command may take. It raises or lowers
+// other timeouts to fit that time. Call it before Connect.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 
