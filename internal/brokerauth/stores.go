@@ -12,7 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// This file opens Java keystores and truststores, and decrypts private keys, using the passwords in the properties file.
+// This file opens Java keystores and truststores, and decrypts private keys. The passwords come from the user's Kafka
+// client properties file.
 
 // roots returns the CA certificates in a PEM file or a Java truststore. The file may be the CA file for the brokers, or
 // the CA file for the OAuth token endpoint.
