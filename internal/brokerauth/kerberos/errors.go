@@ -46,7 +46,7 @@ func hasCode(err error, code int32) bool {
 	return ok && e.code == code
 }
 
-// Error returns a message with advice. Where good advice needs more details, such as the principal, callers use
+// Error returns a message, usually with advice. Where good advice needs more details, such as the principal, callers use
 // explainLogin or unknownServer instead.
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm

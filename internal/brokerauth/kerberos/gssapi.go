@@ -13,8 +13,8 @@ import (
 
 // This file creates the two tokens that the client sends in SASL GSSAPI (RFC 4752).
 
-// apRequestPrefix begins the first GSSAPI token, and is followed by the AP-REQ message that carries the ticket. The
-// prefix consists of the OID of Kerberos 5 and the token id (RFC 4121, section 4.1).
+// apRequestPrefix comes after the ASN.1 header of the first GSSAPI token, and before the AP-REQ message that carries the
+// ticket. It consists of the OID of Kerberos 5 and the token id (RFC 4121, section 4.1).
 var apRequestPrefix = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
 
 var errUnusableTicket = errors.New("coordsvc cannot use its ticket's session key; get a new ticket with an AES key")
