@@ -166,7 +166,7 @@ func printable(maxBytes int) Limit {
 	}
 }
 
-// oneLine allows text without control characters, which could break a SASL message.
+// oneLine rejects text that contains a control character, because such a character could break a SASL message.
 func oneLine() Limit {
 	return Limit{spell: asWritten, check: func(value any) error {
 		if strings.ContainsFunc(value.(string), unicode.IsControl) {
@@ -327,7 +327,8 @@ func lacksOnlyPort(err error) bool {
 	return addr.Err == "missing port in address" || net.ParseIP(addr.Addr) != nil
 }
 
-// withPort returns the address with a port, for an example in an error.
+// withPort returns the address as host:port, adding port 9092 if it has none. Error messages suggest the
+// result to the user.
 func withPort(address string) string {
 	address, _, _ = strings.Cut(address, "/")
 	if _, port, err := net.SplitHostPort(address); err == nil && port != "" {

@@ -103,8 +103,8 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		// Ignore these related settings only if the file has the main credential (pair[0]), such as the password. So a file
-		// that has only a user name can still be combined with a password from a flag.
+		// If the file lacks the main credential (pair[0]), such as the password, keep its related settings. That way, a file
+		// with only a user name can still be combined with a password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
