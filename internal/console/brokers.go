@@ -189,8 +189,8 @@ func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
 	return &copies{"brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp}
 }
 
-// brokerRows returns a row for each broker, sorted by node id. That includes brokers that are down, which Kafka mentions
-// only in the replica lists of partitions.
+// brokerRows returns a row for each broker, sorted by node id. That includes brokers that are down. Metadata's broker list
+// omits them, so they come from the replica lists of partitions, and from the broker states in the two responses.
 func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1.ListPartitionsResponse) (rows []*brokerRow) {
 	byNode := map[int32]*brokerRow{}
 	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {

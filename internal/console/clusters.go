@@ -15,8 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". It returns an error if the name is unknown, or if the URL
-// has none and there is no safe default. It doesn't guess, because a link to a broker could then show another cluster's.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". It returns an error if the name is unknown,
+// or if it is missing and there is no safe default. It doesn't guess, because a link to a broker could then
+// show a broker of the wrong cluster.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	// A missing parameter matches the cluster without a name, if there is one.

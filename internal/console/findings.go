@@ -53,7 +53,7 @@ var findings = []finding{
 	{name: serving, state: mark{fine, "Found"}},
 }
 
-// works reports whether clients can currently use a key with this finding.
+// works reports whether this finding confirms that the key is served, with at most a warning.
 func (f finding) works() bool { return f.name == serving || f.name == hasWarning }
 
 func findingIndex(name string) int {

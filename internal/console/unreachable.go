@@ -14,9 +14,9 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// isUnreachable reports whether the cluster is known to be unreachable. That is so if all brokers in p.brokers are down.
-// It is also so if p.Cluster showed a failure when this HTTP request began, unless a broker in p.brokers may still
-// respond: one address can fail while coordsvc is still connecting to the others. p.brokers is nil until it is loaded.
+// isUnreachable reports whether the cluster is known to be unreachable. It is true if p.brokers has been loaded and all of
+// them are down. It is also true if p.Cluster showed a failure when this HTTP request began, and p.brokers lists no broker
+// that may still respond. The failure alone isn't enough, because coordsvc may still be connecting to other addresses.
 func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
