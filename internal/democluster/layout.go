@@ -29,8 +29,8 @@ type Layout struct {
 	OldPartitions int32
 	// OneReplica gives each partition of the internal topics one replica.
 	OneReplica bool
-	// Damaged lists the numbers of the partitions that their leaders could not load, in all internal topics. A leader
-	// answers NOT_COORDINATOR for the keys in such a partition, and omits them from ListGroups and ListTransactions.
+	// Damaged lists partitions that their leaders could not load. Each partition number applies to every internal topic. A
+	// leader answers NOT_COORDINATOR for the keys in such a partition, and omits them from ListGroups and ListTransactions.
 	Damaged []int32
 	// Down lists the brokers and controllers that are stopped.
 	Down []int32
