@@ -40,8 +40,8 @@ func Decode(content []byte) (string, error) {
 	return strings.TrimRight(text, "\r\n"), nil
 }
 
-// NewReader returns a reader of the text in r as UTF-8, without a byte order mark. It is for
-// text that is too long for Decode. It does not check the text, and keeps trailing line breaks.
+// NewReader returns a reader that converts r to UTF-8 according to its byte order mark, and drops that mark. Use it for
+// text that is too long for Decode. Unlike Decode, it does not check the text, and keeps trailing line breaks.
 func NewReader(r io.Reader) io.Reader { return transform.NewReader(r, decoder()) }
 
 // decoder returns a transformer that decodes text according to its byte order mark, and leaves text without one
