@@ -85,8 +85,8 @@ func policy(a *access, clusters Clusters) step {
 	}
 }
 
-// clusterOf returns the name of the Kafka cluster that req is for. It fails unless req selects a cluster that the caller
-// may see. It returns "" if req has no cluster field, or if the selected cluster is configured without a name.
+// clusterOf returns the name of the Kafka cluster that req is for. It returns "" if req has no cluster field. Otherwise it
+// fails unless req selects a cluster that the caller may see. A cluster configured without a name has the name "".
 func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })
 	if !ok || clusters == nil {
@@ -127,7 +127,7 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		err = a.auth.Authorize(caller, cluster, r.GetKeyType(), []string{r.GetKey()})
 		field = func(int) string { return "key" }
 	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
-		// Every authenticated caller may make these calls, for any cluster that the policy lets it see.
+		// Every authenticated caller may call ListBrokers and ListClusters, for any cluster that the policy lets it see.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
 		// Every authenticated caller may also call ListPartitions, OkToStop and IsWhole. Their responses contain no keys, and
 		// name only Kafka's own topics and the topics that the policy lets the caller see.

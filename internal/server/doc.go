@@ -5,8 +5,8 @@
 //	                                                 >-- interceptors -- service
 //	REST  restHandler -- grpc-gateway -- inProcess --'
 //
-// Both protocols run the same interceptors, so neither can miss a limit or an access check. New lists the interceptors
-// in order, with the reasons for that order. The most important are:
+// Both protocols run the same interceptors, so neither can miss a limit or an access check. The function [New] lists the
+// interceptors in order, with the reasons for that order. The most important interceptors are:
 //
 //   - authenticate (authstep.go) checks the client certificate and the Authorization header, before the rest of the
 //     request is read.
@@ -15,7 +15,7 @@
 //   - policy (authstep.go) checks whether the caller may make this request.
 //   - sharing (shares.go) keeps one cluster, or one kind of call, from using up the limits.
 //
-// The pages of the console also call the service through inProcess (console.go).
+// The pages of the console (console.go) also call the service through inProcess (inprocess.go).
 //
 // # Terms
 //

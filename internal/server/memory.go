@@ -117,8 +117,9 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that is refused for lack of memory. The error's message begins with
-// problem. Its details contain cause, which identifies the limit that was reached, such as CALL_MEMORY.
+// full returns the OVERLOADED error for a call that is refused for lack of memory. The argument problem is the start of
+// the message. The argument cause goes into the error's details, and names the limit that was reached, such as
+// CALL_MEMORY.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

@@ -34,8 +34,8 @@ type Config struct {
 	// sets no deadline and the request has no timeout, the service's default timeout applies.
 	MaxTimeout time.Duration
 
-	// MaxMessageBytes limits a request on both ports: a gRPC message or a REST body. The
-	// default of 8 MiB is enough for 10,000 keys of 800 bytes.
+	// MaxMessageBytes limits the size of a request, which is a gRPC message or a REST body. The default of 8 MiB is enough
+	// for 10,000 keys of 800 bytes.
 	MaxMessageBytes int
 
 	// MaxKeys limits the number of keys in a call. The service checks the same limit later, but checking in the server
