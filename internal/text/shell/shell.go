@@ -17,7 +17,7 @@ import (
 // with the $'…' syntax, which some shells, such as dash, lack. In such a shell, the command gets a garbled argument. This
 // is still safe: the shell neither splits the argument nor executes any part of it.
 //
-// Quote doesn't reject zero bytes, although no command can receive one in an argument. Callers must check for them before
+// Quote doesn't reject NUL bytes, although no command can receive one in an argument. Callers must check for them before
 // printing a command, as [Line] does.
 func Quote(text string) string {
 	special := func(r rune) bool {
