@@ -55,7 +55,7 @@ const (
 	minLogDirPartition = 4 + 8 + 8 + 1
 )
 
-// volumeSizeUnknown is the value of the wire fields TotalBytes and UsableBytes that means that the size is unknown.
+// volumeSizeUnknown in the wire field TotalBytes or UsableBytes means that the size is unknown.
 const volumeSizeUnknown = -1
 
 // APIKey returns [APIKeyDescribeLogDirs].

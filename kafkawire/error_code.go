@@ -66,8 +66,8 @@ func (c ErrorCode) Name() string {
 // String returns the same text as [ErrorCode.Name].
 func (c ErrorCode) String() string { return c.Name() }
 
-// Retriable reports whether Kafka's own clients retry after this error (a subclass of Java's
-// RetriableException). It returns false for an unknown code.
+// Retriable reports whether Kafka's own clients retry after this error, that is, whether its Java exception extends
+// RetriableException. It returns false for an unknown code.
 func (c ErrorCode) Retriable() bool {
 	row, _ := c.entry()
 	return row.retriable

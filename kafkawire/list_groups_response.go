@@ -14,9 +14,8 @@ package kafkawire
 //
 // The response uses header v0 in versions 0 to 2, and header v1 in versions 3 and later.
 //
-// The list can be incomplete without an error. From Kafka 2.1 on, a broker omits the
-// groups that the caller may not describe. It also omits groups that it has not begun
-// to load.
+// The list can be incomplete without an error. From Kafka 2.1 on, a caller without DESCRIBE on the cluster gets only the
+// groups that it may describe. A broker also omits groups that it has not begun to load.
 //
 // Source: ListGroupsResponse.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsResponse struct {

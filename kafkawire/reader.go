@@ -161,8 +161,8 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 	return n, true
 }
 
-// checkLength returns the length n if it is valid. A valid n is at least -1 (null), and exceeds neither limit nor the
-// number of bytes left. Otherwise checkLength returns 0, and records an error at the offset "start", where n was read.
+// checkLength returns the length n if it is valid: at least -1 (null), at most the given limit, and at most the number of
+// bytes left. Otherwise checkLength returns 0, and records an error at the offset "start", where n was read.
 func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
