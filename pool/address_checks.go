@@ -67,17 +67,17 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. It asks each address for its cluster
-// id, and waits about half a second for the responses. Then it calls [Cluster.CheckBrokerLists], which may take a few
-// seconds. Read the result with [Cluster.AddressProblems]. The call returns early if ctx ends, and immediately if there is
-// only one address.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. It asks the unchecked addresses for
+// their cluster ids, and waits about half a second for the responses, or possibly longer with discovery on. Then it calls
+// [Cluster.CheckBrokerLists], which may take a few seconds. Read the result with [Cluster.AddressProblems]. The call
+// returns early if ctx ends, and immediately if there is only one address.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	// Later calls reuse this check, until the pool has a reason to ask again.
 	k := c.checkBootstrap()
 	c.mu.Unlock()
-	// Wait for the cluster ids, for up to about checkTimeout. With discovery on, the wait can be longer, because that time
-	// only starts when the first broker responds.
+	// Wait for the cluster ids, for up to about checkTimeout. With discovery on, the wait can be longer, because
+	// checkTimeout starts to run only when the first broker responds.
 	k.wait(ctx)
 	c.CheckBrokerLists(ctx)
 }

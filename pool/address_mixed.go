@@ -64,9 +64,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. The
-// result lets the caller wait for the first comparison of these addresses, and is nil if there is nothing to
-// wait for. The caller holds c.mu.
+// checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. It returns the check
+// that runs the first comparison of these addresses, never a repeat, so that the caller can wait for it. It returns nil if
+// there is no such check. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -280,9 +280,9 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// hasListenerIn reports whether the address of broker p.node in listedBrokers is one of that broker's own listeners
-// (p.listeners). If so, listedBrokers probably comes from the same cluster, even if it differs from p.brokers. A cluster
-// returns a different broker list on each listener.
+// hasListenerIn reports whether listedBrokers shows broker p.node at one of that broker's own listeners (p.listeners). If
+// so, listedBrokers probably comes from the same cluster. It may still differ from p.brokers, because a cluster returns a
+// different broker list on each listener.
 func (p *profile) hasListenerIn(listedBrokers brokerList) bool {
 	return slices.Contains(p.listeners, listedBrokers.addrOf(p.node))
 }
@@ -312,8 +312,8 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
 	// The two broker lists have no address in common. That suggests two clusters, unless they come from two listeners of one
-	// cluster. In that case, the lists would share a node id, and both responses would have a cluster id. A Kafka version
-	// too old to report a cluster id can't have two listeners with the same security protocol.
+	// cluster. In that case, the lists would share a node id. Both responses would also have a cluster id, because any Kafka
+	// version that allows two listeners with the same security protocol is new enough to report one.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

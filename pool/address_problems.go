@@ -166,8 +166,9 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// Group the bootstrap addresses by cluster id. With discovery off, skip addresses that have no open connection. If the
-		// cluster was recreated with a new id, they may still have the old id, and one cluster would look like two.
+		// Group the bootstrap addresses by cluster id. With discovery off, skip addresses that have no open
+		// connection, because their recorded id may be outdated. A cluster that was recreated with a new id
+		// would otherwise look like two clusters.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}

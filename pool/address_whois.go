@@ -119,7 +119,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 }
 
 // describeBroker reads the named configs of a broker. It may skip the request and return nil without an error, for example
-// if access was recently denied, or if the pool has stopped asking for ids (see [Cluster.IDsPaused]).
+// if access was recently denied, or if the pool has paused its requests for broker ids (see [Cluster.IDsPaused]).
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {

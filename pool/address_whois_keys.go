@@ -10,8 +10,9 @@ import (
 
 // This file identifies the broker on a connection by the groups or transactional ids (keys) that it coordinates. The pool
 // first probes a key with a request that succeeds only at the key's coordinator. If the probe succeeds, and the broker
-// then says that broker 2 coordinates the key, it must be broker 2. Both responses come from the same broker, over one
-// connection, so this works even if that broker's metadata is stale.
+// then says that broker 2 coordinates the key, the connection leads to broker 2. Both responses come from the same broker,
+// over one connection, so this works even if that broker's metadata is stale. But it can be wrong while the key moves to
+// another broker (see settlePause).
 
 const (
 	// settlePause is how long identifyByKeys waits before it double-checks an unexpected broker id, so that a leader change
@@ -72,7 +73,7 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	return seen.node, err
 }
 
-// keyEvidence is what [Lease.probeKeys] has learned about a broker's id by asking it about groups or transactional ids.
+// keyEvidence is what [Lease.probeKeys] has learned about a broker's id, by checking which keys the broker coordinates.
 type keyEvidence struct {
 	node              int32 // the coordinator that the broker names for the keys it serves; NoNode if none or several
 	sawNotCoordinator bool  // the broker returned NOT_COORDINATOR for at least one key
@@ -101,9 +102,9 @@ func (l *Lease) identifyByKeys(ctx context.Context, expected int32, t kafkawire.
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. It asks the broker which of the
-// keys (group ids or transactional ids) it coordinates, and then looks those keys up with FindCoordinator. The coordinator
-// in the response should be the broker itself.
+// probeKeys tries to find out the id of the broker at the other end of the connection. First it uses [Lease.Probe] to find
+// the keys (group ids or transactional ids) that this broker serves. Then it looks those keys up with FindCoordinator,
+// which should return the broker's own id.
 //
 // A few keys are often enough to confirm that this is the expected broker, so probeKeys uses batches of 1, 2, 4 and so on.
 // A small first batch also keeps the broker's log short if an ACL denies the keys, because Kafka logs each denied key.

@@ -196,7 +196,7 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The last error says more than that the broker wasn't reached; it may be a TLS or SASL failure. The dial in progress
+		// The last error is more specific than Unreachable or Timeout, for example a TLS or SASL failure. The dial in progress
 		// may still succeed, so make clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:

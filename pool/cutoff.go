@@ -88,7 +88,7 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 		return !otherList.has(own)
 	}
 
-	// No broker advertises this bootstrap address, so it could lead to any broker in its own last broker list.
+	// No broker advertises this bootstrap address, so it could lead to any broker in the last Metadata response from it.
 	for addr := range b.lastBrokerList {
 		if !otherList.has(addr) {
 			return true

@@ -13,7 +13,7 @@
 //	err = lease.Do(ctx, new(kafkawire.ListGroupsRequest), &resp)
 //
 // Most programs need only [NewCluster], [Cluster.AcquireFor], [Lease.Do] and [KindOf]. [Want] selects a broker, and
-// [Cluster.Brokers] reports the state of each.
+// [Cluster.Brokers] reports the state of every broker.
 //
 // The pool protects struggling brokers by itself: it knows which requests can block a broker's threads, and keeps those
 // requests from piling up (see [Lease.Exchange]).

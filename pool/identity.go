@@ -24,9 +24,9 @@ type identity struct {
 	generation atomic.Int64           // the result of [Cluster.Generation]
 }
 
-// Generation returns how often the pool has switched clusters. The pool switches when it starts over from the bootstrap
-// addresses and finds a different cluster id. When the count changes, callers must discard what they have learned about
-// the cluster. Generation takes no lock.
+// Generation returns how many times the pool has switched clusters. The pool switches when it starts over from the
+// bootstrap addresses and finds a different cluster id. When the count changes, callers must discard what they have
+// learned about the cluster. Generation takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.

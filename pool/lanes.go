@@ -44,7 +44,8 @@ func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
 
-	// Don't advise running a one-off command again. While ZooKeeper is down, each run would block another broker thread.
+	// Advise a restart only for a server. While ZooKeeper is down, each rerun of a command would block another
+	// broker thread.
 	if !isCommand {
 		ln.advice = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
 	}
@@ -80,8 +81,8 @@ type oneHandlerKey struct{}
 //   - A response to another caller shows that ZooKeeper works.
 //   - The broker with the blocked thread leaves the cluster.
 //   - A caller passes the lost request to [Cluster.ForgetLookup] (FindCoordinator only).
-//   - 30 seconds pass, and the lost request had not yet become slow (see slowAfter). Such an early break may just be a
-//     broker restart. A slow request has probably blocked its thread, so in that case waiting doesn't end the failures.
+//   - 30 seconds pass. This applies only if the connection broke before the request became slow (see slowAfter), because
+//     the broker may then just have restarted. A request that was already slow has probably blocked its thread.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -44,9 +44,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 }
 
 // ForgetLookup stops the wait for a FindCoordinator request that [Cluster.UnansweredLookup] has reported, and lets other
-// ZooKeeper requests through again. The pool holds those back because such a request can block a broker thread while the
-// broker creates an internal topic in ZooKeeper. So call ForgetLookup only once the creation is known to be over: the
-// broker at lookup.Addr must have confirmed that the internal topic for lookup.KeyType exists.
+// ZooKeeper requests through again. The pool holds them back because the FindCoordinator request can block a broker thread
+// while the broker creates an internal topic in ZooKeeper. So call ForgetLookup only once the creation is known to be
+// over: the broker at lookup.Addr must have confirmed that the internal topic for lookup.KeyType exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -62,9 +62,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// isPausedByLostLookup reports whether [Cluster.ForgetLookup] may end the [lane]'s pause early. That requires two things
-// of the requests that have lost their connections: the latest was a FindCoordinator request, and no more than one of them
-// was slow. The caller holds ln.mu.
+// isPausedByLostLookup reports whether [Cluster.ForgetLookup] may end the [lane]'s pause early. It may if the last request
+// to lose its connection was a FindCoordinator request, and at most one slow request has lost its connection. The caller
+// holds ln.mu.
 func (ln *lane) isPausedByLostLookup() bool {
 	// ln.pause grows each time a slow request loses its connection, so a value above firstPause means that several were
 	// lost. The pause must then run its course, because an earlier request could still be blocking a broker thread.

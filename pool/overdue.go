@@ -228,8 +228,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the [lane] for the next request. Set recovered if a response has shown that no broker thread is blocked. The
-// lane then forgets its lost connections, and stops refusing requests because of them (see [lane.refusal]).
+// leave frees the [lane] for the next request. Set recovered if a response has shown that no broker thread is blocked.
+// That ends any pause that the lane began when an earlier request lost its connection (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -502,7 +502,7 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	// We have never connected to b, so its FindCoordinator versions are unknown. Return true only if b may be a cluster
 	// member that is down. Such a broker might support v when it comes back.
 	kind := KindOf(b.whyUnconnected())
-	// An address that Metadata omits doesn't count as a member.
+	// An address that Metadata omits doesn't count as a member, unless the pool has discovered no brokers at all.
 	mayBeMember := b.discovered || c.discovered == 0
 	// An address that failed with a TLS or SASL error doesn't count as down.
 	return mayBeMember && (kind == Unreachable || kind == Timeout)

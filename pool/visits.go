@@ -233,7 +233,7 @@ func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 	c.noteProblems()
 }
 
-// visitFailed logs the error of a visit, and records it in the status of the address. The caller holds c.mu.
+// visitFailed logs an error from [Cluster.visit], and records it in the status of the address. The caller holds c.mu.
 func (c *Cluster) visitFailed(b *broker, err error) {
 	if errors.Is(err, errOtherCluster) && !c.keepsWarm(b) {
 		c.reset(b, &conn{epoch: b.epoch}) // close idle connections, or they would still show the address as up

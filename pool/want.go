@@ -70,9 +70,9 @@ func (w *Want) accepts(b *broker) bool {
 // prefers reports whether b is a better choice than other, which has the same rank (see [Cluster.rank]). If only one of
 // them is in w.Avoid, that one loses. Otherwise the result is lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
-	// w.Avoid lists the brokers that the caller has already tried. Among healthy brokers, [Cluster.rank] already puts the
-	// untried ones first. But all unhealthy brokers have the same rank, tried or not. This check makes a retry prefer an
-	// untried broker even if all brokers are unhealthy.
+	// w.Avoid lists the brokers that the caller has already tried. Among the healthy brokers in Metadata, [Cluster.rank]
+	// already puts the untried ones first. But the rank of an unhealthy broker doesn't depend on w.Avoid. This check makes a
+	// retry prefer an untried broker even if all brokers are unhealthy.
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
 	}
