@@ -72,9 +72,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guessPseudoVersion returns the value that the Dialer stores when it guesses that the server is older than Kafka 0.10. If
-// it returns guessedNoAPIVersions, the Dialer negotiates again after [GuessedFor]. If it returns noAPIVersions, the Dialer
-// waits longer, for [learnedFor].
+// guessPseudoVersion returns the marker that the Dialer stores instead of a version when it guesses that the server is
+// older than Kafka 0.10. The marker decides when the Dialer negotiates again: after [GuessedFor] for guessedNoAPIVersions,
+// and after the longer [learnedFor] for noAPIVersions.
 func (n *negotiation) guessPseudoVersion() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		// This server lets unknown requests time out, so each negotiation delays lookups by seconds. Negotiate less often.

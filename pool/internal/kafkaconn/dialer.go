@@ -219,7 +219,7 @@ func (d *Dialer) addrSetting() string {
 }
 
 // orCorrectAddress appends a second suggestion to advice: fix the address, in kafka.brokers or with kafka.address-map. Use
-// it for errors that a wrong address could explain.
+// it for errors that a wrong address could explain. It appends nothing if d has reached a broker before.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -243,8 +243,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// limitAsLikelyCause returns the first item for an error's list of likely causes: limit, which describes a
-// connection limit of the broker, followed by a comma and a space. With TLS, it returns "", so that the list
+// limitAsLikelyCause returns limit followed by ", ", for use at the start of an error's list of likely causes. The
+// argument is a text that describes one of the broker's connection limits. With TLS, the result is "", so that the list
 // has only the other causes.
 func (d *Dialer) limitAsLikelyCause(limit string) string {
 	// With TLS, this failure came after the handshake. Kafka applies its connection limits before the handshake, so no limit

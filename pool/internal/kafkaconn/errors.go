@@ -138,8 +138,8 @@ func Advised(err error) bool {
 // Causes combines the errors of several attempts or brokers into one error.
 type Causes []error //nolint:errname // one error has several
 
-// causesNamed is the most errors that the text of [Causes] names, and also the most addresses per error. The text must
-// stay short, because coordsvc's response to a lookup may repeat it for each key.
+// causesNamed limits how many errors the text of [Causes] lists, and how many addresses it lists for each error. The text
+// must stay short, because coordsvc's response to a lookup may repeat it for each key.
 const causesNamed = 10
 
 // Error returns each distinct error message once, preceded by the addresses of the brokers that it came from. A list of

@@ -200,9 +200,9 @@ func (c *Conn) receive(x *exchange) error {
 	return nil
 }
 
-// These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of
-// its frame, and a hostile server can send the content that grows the most. So each limit is only a little
-// above what a real broker may send.
+// These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of its frame, and
+// a hostile server can choose content that takes as much memory as possible. So each limit is only a little above what a
+// real broker may send.
 const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size

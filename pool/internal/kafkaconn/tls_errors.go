@@ -68,7 +68,7 @@ func (h *handshake) choose(request *tls.CertificateRequestInfo, certificates []t
 	return new(tls.Certificate)
 }
 
-// issuers returns the encoded name of the issuer of each certificate in the chain.
+// issuers returns the encoded names of the issuers of the certificates in the chain, without duplicates.
 func issuers(chain tls.Certificate) [][]byte {
 	var names [][]byte
 	for _, der := range chain.Certificate {
@@ -154,7 +154,8 @@ func (h *handshake) noCommonVersion() diagnosis {
 		"change this setting, or allow " + strings.Replace(name, " ", "v", 1) + " in the broker's ssl.enabled.protocols"}
 }
 
-// sentByBroker returns the certificates that the broker sent, its own first.
+// sentByBroker returns the broker's certificate chain, leaf first, from a verification error. For other
+// errors, it returns nil.
 func sentByBroker(err error) []*x509.Certificate {
 	var verification *tls.CertificateVerificationError
 	if !errors.As(err, &verification) {
