@@ -7,8 +7,8 @@ import "time"
 // also sends the keys to another broker, or to the same broker if there is no other. Each key gets the first final result
 // that arrives.
 //
-// A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
-// have left when the batch begins.
+// A batch is hedged at most once, at one of the two times below. Both depend on how much time the waiting calls have left
+// when the batch begins.
 //
 //   - A broker that is silent on all connections seems frozen. If there is another broker, the Finder hedges after half
 //     of the most urgent call's remaining time. This delay is at least 0.25 s and at most 1 s.
@@ -19,9 +19,9 @@ import "time"
 // completely silent, the keys go to another broker after 1 s (maxHedge). If the first broker still answers other requests,
 // the Finder waits 2.5 s, half of the timeout.
 //
-// Hedging doesn't cancel the original request, because its response may still arrive first. That request stays open for as
-// long as any call can wait. For example, if two calls have 2 s and 4 s left, its timeout is 4 s. The timeout is at least
-// minExchange, but never more than RequestTimeout.
+// Hedging doesn't cancel the original request, because its response may still arrive first. That request stays open until
+// the latest deadline among its calls. For example, if two calls have 2 s and 4 s left, its timeout is 4 s. The timeout is
+// at least minExchange, but never more than RequestTimeout.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 

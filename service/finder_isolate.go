@@ -78,8 +78,8 @@ func timeoutAfter(took time.Duration) time.Duration {
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
 // The keys might be fine, and the brokers just slow. A short timeout would then close a working connection, and make the
-// pool avoid a healthy broker. So timeoutFor checks whether a slow response has arrived since these keys began to fail. If
-// so, it allows more time, up to maxSuspectTimeout.
+// pool avoid a healthy broker. So timeoutFor checks whether a slow batch has ended since one of these keys began to fail.
+// If so, it allows more time, up to maxSuspectTimeout. Batches that timed out don't count.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))

@@ -9,8 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// findOnce looks up the keys on one connection. Unlike [Finder.Find], it does not retry errors, because its callers use the
-// errors to diagnose the cluster. It implements [inspect.LookUp].
+// findOnce looks up the keys on one connection. Unlike [Finder.Find], it retries only if one bad key may have failed a
+// whole request. It doesn't retry other errors, because its callers use them to diagnose the cluster. It implements
+// [inspect.LookUp].
 func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
 	perRequest := f.cfg.ChunkKeys
 	if takesOneKey(lease) {

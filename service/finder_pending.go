@@ -162,7 +162,8 @@ func (p *pending) startBatch(from *line) {
 }
 
 // prepareBatch runs before a new batch gets a connection. It may wait briefly, either to let more keys join the batch, or
-// to back off before retrying suspects. It returns the addresses of the brokers that the batch should avoid.
+// to back off before retrying keys that may have broken a request (p.suspects). It returns the addresses of the brokers
+// that the batch should avoid.
 func (p *pending) prepareBatch(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()

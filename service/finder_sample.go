@@ -68,9 +68,9 @@ func (s *sample) chooseKeys(t kafkawire.KeyType, keys []string, perPartition int
 	}
 }
 
-// isConclusive reports whether enough keys are confirmed to show that coordsvc maps keys to partitions in the same way as
-// the brokers. For each key, coordsvc computes the partition. The key is confirmed if Kafka names that partition's leader
-// as the coordinator. confirmedKeys holds indexes into the call's keys.
+// isConclusive reports whether there are enough confirmed keys to show that coordsvc maps keys to partitions in the same
+// way as the brokers. A key is confirmed if the coordinator that Kafka names is the leader of the partition that coordsvc
+// computed for the key. confirmedKeys holds indexes into the call's keys.
 //
 // A key can get the expected coordinator by coincidence. With 3 brokers that lead equally many partitions, the
 // probability is 1/3 for one key, 1/9 for two keys, and so on. isConclusive requires enough keys to bring that

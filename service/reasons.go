@@ -15,7 +15,7 @@ import (
 // meaning.
 type Reason string
 
-// These reasons are defined by coordsvc, in addition to the names of Kafka's error codes.
+// These are coordsvc's own reasons. All other reasons come from Kafka's error codes.
 const (
 	ReasonUnsupportedKeyType Reason = "UNSUPPORTED_KEY_TYPE"
 	ReasonTopicMissing       Reason = "INTERNAL_TOPIC_MISSING"

@@ -28,7 +28,7 @@ type query struct {
 	staleSource string
 }
 
-// A lookupRequest has the fields that FindCoordinators and GetCoordinator share.
+// A lookupRequest is the request of FindCoordinators or GetCoordinator. It exposes some of the fields that they share.
 type lookupRequest interface {
 	GetKeyType() coordsvcv1.KeyType
 	GetTimeout() *durationpb.Duration
