@@ -60,10 +60,10 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal returns the reason why a broker denied an action, such as "list reassignments". Use it only for actions that
-// need DESCRIBE on CLUSTER, because it blames the lack of that permission, unless coordsvc is known to have it.
+// refusal returns the reason why a broker denied an action, such as "list reassignments". It blames a missing DESCRIBE on
+// CLUSTER, unless coordsvc is known to have that permission. So use it only for actions that need DESCRIBE on CLUSTER.
 func (view *View) refusal(action string) Cause {
-	// coordsvc already has DESCRIBE on CLUSTER, so advice to grant that permission would not help.
+	// If SeesAllGroups is true, coordsvc already has DESCRIBE on CLUSTER, so advice to grant it would not help.
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
 	}

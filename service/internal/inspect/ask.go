@@ -57,8 +57,9 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same argument id share one request. Use it for large responses.
-// To keep the response fresh, it joins only a request that was sent after the time began, usually the start of the call.
+// askShared is like askNode, but concurrent calls that pass the same id share one request. Use it for large
+// responses. To keep the response fresh, it never joins a request that started before the given time, which
+// is usually the start of the call.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})

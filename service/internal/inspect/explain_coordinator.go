@@ -39,8 +39,8 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Copy the explanation without its Partition field. Kafka routes this key to an unexpected broker, so the partition
-			// that coordsvc computed for the key is probably wrong.
+			// Copy only the key, the topic and the lookup result. Partition must stay unset: Kafka routes this key to an
+			// unexpected broker, so the partition that coordsvc computed for the key is probably wrong.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}

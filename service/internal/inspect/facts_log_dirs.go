@@ -44,8 +44,9 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
-		// This result may have been computed for another call. It omits the topics in that call's Metadata snapshot, although
-		// an ACL may have hidden one of them since. So accept it only if that snapshot is at least as new as ours.
+		// This result may have been computed for another call. If so, it omits the topics in that call's Metadata snapshot,
+		// and we would miss any of them that an ACL has since hidden. So accept the result only if that snapshot is at least
+		// as new as ours.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}

@@ -131,9 +131,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // brokers, which use it to replicate data.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that asks one broker for the coordinators of all keys in s.keys. These keys are made up, so
-// ACLs may deny them. The function sets the flag "allowed" if Kafka permits the lookup. As long as the flag is false, the
-// function tests a single key before it sends them all.
+// lookUpAll returns a request that asks one broker for the coordinators of all keys in s.keys. These keys are made up, so
+// ACLs may deny them. The request stores in allowed whether Kafka permitted the lookup. While allowed is false, the
+// request tries a single key first, and sends the whole list only if Kafka permits that key.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
@@ -183,9 +183,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether a lookup of s.keys named a coordinator that is not the leader of the key's partition. Leaders
-// can move during a lookup, so the caller may pass the topic's metadata from several moments. A coordinator is then
-// accepted if it was the leader at any of them.
+// disagrees reports whether a lookup of s.keys contradicts the topic's metadata. A key's coordinator should be the leader
+// of the key's partition, and should be missing only if there is no leader. Leaders can move during a lookup, so the
+// caller may pass the metadata from several moments. A result is then accepted if it matches any of them.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	// A broker that names no coordinator at all is probably just starting.
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {

@@ -20,8 +20,9 @@ type Survey struct {
 	// Gaps names the internal topics whose coordinators could not be tested, for example because a permission is missing. If a
 	// topic's keys were counted, its gap may be in Count.Gaps instead.
 	//
-	// Silence from a share coordinator also causes a gap, because even a healthy one can be too slow to respond. Silence
-	// from a group or transaction coordinator causes no gap in this field. It is recorded in the topic's Responses instead.
+	// Silence from a share coordinator also causes a gap. It doesn't count as a fault, because even a healthy coordinator of
+	// this type can be too slow to respond. Silence from a group or transaction coordinator causes no gap in this field. It
+	// is recorded in the topic's Responses instead.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.

@@ -216,10 +216,10 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted checks whether the topics that the map read marks as deleted are really gone, and updates their entries.
-// A broker that answers "unknown topic" may just not have heard of the topic yet. So confirmDeleted requests the configs
-// again, from the broker that listed the topic in the [snapshot]. The topic counts as deleted only if that broker gives
-// the same answer.
+// confirmDeleted checks whether the topics marked as deleted in the argument "read" are really gone, and updates their
+// entries. A broker that answers "unknown topic" may just not have heard of the topic yet. So confirmDeleted requests the
+// configs again, from the broker that listed the topic in the [snapshot]. The topic counts as deleted only if that broker
+// gives the same answer.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

@@ -131,8 +131,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 // list seems complete. Call [Inspector.askLeader] first, and pass the [Cause] that it returns as "why". listSaysLoading is
 // true if the broker said that it was still loading when it listed its keys.
 //
-// The result "final" is true if there is a problem, and a retry at this broker wouldn't help. It is false if all is well,
-// or if a retry may help, for example while a partition is still loading.
+// The result "final" is true if the list isn't confirmed to be complete, and a retry at this broker wouldn't help. It is
+// false if the broker serves all its partitions, or if a retry may help, for example while a partition is still loading.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.partitionsWithResponse(k.Node, partitions.HasLeft)
 	refused := topic.partitionsWithResponse(k.Node, partitions.Refuses)

@@ -18,8 +18,8 @@ type learned struct {
 }
 
 // learned returns the remembered facts about the cluster that the pool is connected to. It returns no facts while the pool
-// is starting over after a long outage, because the bootstrap addresses may now lead to another cluster. If the cluster
-// turns out to be the same, the old facts apply again.
+// is starting over from the bootstrap addresses, or may do so soon (see [pool.Cluster.MaySwitch]), because those addresses
+// may now lead to another cluster. If the cluster turns out to be the same, the old facts apply again.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

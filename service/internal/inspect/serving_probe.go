@@ -26,9 +26,9 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// If a follower has failed, wait just long enough to receive an error, which a broker that doesn't serve the partition
-	// returns at once. Waiting longer is useless even if the broker serves it: a share coordinator responds only after its
-	// pending writes have committed, and the failed follower blocks those commits.
+	// If a follower has failed, wait just long enough to receive an error. A broker that doesn't serve the partition returns
+	// one at once. If the broker does serve the partition, waiting longer is useless: a share coordinator responds only
+	// after its pending writes have committed, and the failed follower blocks those commits.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}

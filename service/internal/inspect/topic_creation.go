@@ -85,8 +85,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // ZooKeeper is down, because the broker then tries to create the topic. The test is skipped on KRaft, and if
 // [Inspector.MayCreateTopic] is false.
 //
-// A true result means that there is no sign that lookups hang, so the caller may look up all its keys. The error matters
-// only with a false result, and gives the reason. lookUpTrialKey uses at most half of the time that is left in ctx.
+// If harmless is true, there is no sign that lookups hang, so the caller may ignore err and look up all its keys. If it is
+// false, err says why the test failed. lookUpTrialKey uses at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -132,8 +132,8 @@ const minConfirmWait = 500 * time.Millisecond
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
 // A missing topic is common: a cluster that has never used transactions has no __transaction_state. Many calls therefore
-// run this check, and one slow broker must not delay them all. Once it is clear whether the topic exists, checkMissing
-// waits only briefly for the remaining brokers.
+// run this check, and one slow broker must not delay them all. Once the responses suggest whether the topic exists,
+// checkMissing waits only briefly for the remaining brokers.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	// Avoid the brokers that were slow to respond earlier in this call.
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
@@ -191,8 +191,9 @@ const probesPerRound = 100
 // asks the nodes whether they coordinate any of the keys. If that yields no proof, it asks them to list their groups or
 // transactions.
 //
-// One broker's response can be enough to decide whether the topic exists. As soon as that question is decided, anyServes
-// calls onConclusive. The caller can then stop waiting for the slower brokers.
+// One broker's response can be enough to prove that the topic exists, or to suggest that it is missing. As
+// soon as it has a likely answer, anyServes calls onConclusive, possibly more than once. The caller can then
+// stop waiting for the slower brokers.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {

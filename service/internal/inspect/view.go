@@ -258,9 +258,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	// Before Metadata v10, a topic that doesn't exist looks the same as one that ACLs hide.
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
 
-	// DescribeAcls helps to find out what coordsvc may see, which Metadata shows from v8 on. It also helps to
-	// tell a hidden topic from a missing one, which Metadata does from v10 on. Skip DescribeAcls if neither is
-	// in doubt, and always on Redpanda.
+	// DescribeAcls makes up for two gaps in old Metadata versions. Before v8, Metadata doesn't show coordsvc's permissions.
+	// Before v10, it can't tell a hidden topic from a missing one. Skip DescribeAcls if neither gap affects this view, and
+	// always on Redpanda.
 	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}

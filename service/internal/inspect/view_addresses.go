@@ -94,9 +94,9 @@ func (i *Inspector) distrustUnidentified(view *View) {
 
 	identified := view.Brokers.Where(i.cluster.Identified)
 	for _, node := range view.Brokers.Without(identified) {
-		// If the pool has verified some addresses, any unverified address is suspicious. On some Kafka-compatible systems, it
-		// can't verify any. Then a node's address is suspicious only if it answered "not the coordinator" for a partition that
-		// the node leads.
+		// If the pool has verified some addresses, any unverified address is suspicious. If it has verified none, as happens
+		// on some Kafka-compatible systems, a node's address is suspicious only if the broker at that address answered "not
+		// the coordinator" for a partition that the node leads.
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
 			// This node's address may lead to the wrong broker, which would reject requests for the node's partitions. Such
@@ -130,8 +130,9 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 // canCheckAddress reports whether [Inspector.findAddressProblem] can tell us anything new about a broker's address. It
 // returns false if that check can't work, or if the pool has already verified the address.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
-	// The address check needs to compute each key's partition the way that Kafka does. That may be wrong for Redpanda, and
-	// for a server that serves keys without listing their internal topic (see [Unlisted]), which isn't Kafka either.
+	// The address check computes each key's partition by Kafka's rule. Other servers may use another rule, so
+	// exclude Redpanda and any server that serves keys without listing their internal topic (see [Unlisted]),
+	// which Kafka never does.
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 
 	// To check an address, [Inspector.findAddressProblem] needs the broker's list of groups or transactions. Kafka has no
@@ -153,9 +154,9 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A wrong address can hide behind two results. If broker 2's address leads to broker 1, the list may look
-	// complete but hold broker 1's keys. Or broker 1 may refuse to serve broker 2's partitions
-	// (Incomplete.unserved). Check the address for both.
+	// A wrong address can have two outcomes. Suppose that broker 2's address leads to broker 1. The list may then look
+	// complete, but hold broker 1's keys. Or it may be incomplete, because broker 1 refuses to serve broker 2's partitions
+	// (Incomplete.unserved). So check the address in both cases.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return

@@ -131,8 +131,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// roll.sources lists the brokers whose metadata is up to date. Start with the second one. The RPC is already reading
 	// Metadata from the first, so asking that broker too would need a second connection to it.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last. [Quorum.checkMigration] relies on a broker forwarding its request to the
-	// KRaft quorum during a migration. The controller would answer that request itself, and so reveal nothing.
+	// With ZooKeeper, ask the controller broker last. [Quorum.checkMigration] sends ListPartitionReassignments, which other
+	// brokers forward to the KRaft quorum during a migration. The controller would answer it itself, and so reveal nothing.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -208,8 +208,8 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 type quorumWait struct {
 	mu       sync.Mutex
 	inFlight int
-	// waitStart is when the current wait began. A new wait begins when a request gets its connection after a quiet period
-	// (see isIdle), and whenever a request ends in anything but a timeout. lastRequestEnd is when the last request finished.
+	// waitStart is when the current wait began. It is reset when a request is sent after a quiet period (see isIdle). It is
+	// also reset whenever a request ends in anything but a timeout. lastRequestEnd is when the last request finished.
 	waitStart, lastRequestEnd time.Time
 	refusal                   error // the error of the last response, if it shows that the quorum has no leader
 	refusedAt                 time.Time

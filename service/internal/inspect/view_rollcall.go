@@ -208,7 +208,7 @@ func (r *rollCall) chooseSources() {
 // missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
-		// This is only a shortcut: the nodes come from r.first.nodes, so a reply with the same list has them all.
+		// To save work, skip a reply that equals r.first.nodes. The given nodes come from that list, so none would be removed.
 		if !slices.Equal(reply.listed, r.first.nodes) {
 			// Remove the nodes that this broker doesn't list. If it sent no list, as after a failed request, remove none.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
