@@ -30,7 +30,7 @@ func Of(t kafkawire.KeyType, key string, count int32) int32 {
 		return -1
 	}
 	if t == kafkawire.KeyTypeShare {
-		// Brokers parse the key and format it again, so "g:ID:007" counts as "g:ID:7".
+		// Brokers parse the key and format it again, so a partition number such as 007 is hashed as 7.
 		share, err := kafkawire.ParseSharePartition(key)
 		if err != nil {
 			return -1
