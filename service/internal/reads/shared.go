@@ -91,9 +91,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to ListKeys or ListPartitions. These calls can hold a large result for a long time, and a
-// [Shared] keeps only a few large results per id in memory. While list calls use any of that allowance, [Shared.Get] gives
-// the other calls a separate one, so that they aren't blocked.
+// ForList marks ctx as belonging to ListKeys or ListPartitions. A [Shared] limits how many large results it keeps per id,
+// and these calls can hold such a result for a long time. While a list call holds one, [Shared.Get] counts the other
+// calls' results against a separate limit, so that those calls aren't blocked.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
