@@ -73,7 +73,8 @@ func (s *Stop) makesVerdictUnknown(gap inspect.Gap) bool {
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
 
 	switch {
-	// A broker that doesn't respond at all is left to a separate rule, brokerSilent.
+	// A broker that doesn't respond at all is left to a separate rule, brokerSilent. A slow broker is ignored if it isn't
+	// stopping and the verdict doesn't depend on it.
 	case !s.broker(node).Responds(), isSlowBystander:
 		return false
 	case gap.Kind == inspect.GapServing:
@@ -202,8 +203,8 @@ func topicsNotSeen(s *Stop) *Reason {
 	return r
 }
 
-// knowsHiddenNames reports whether coordsvc knows the names of the topics that ACLs hide from it. Only then can it verify
-// that --ignore-topic lists all of them.
+// knowsHiddenNames reports whether coordsvc could name every topic that ACLs forbid it to describe, or there are probably
+// no such topics. Only then can it verify that --ignore-topic lists all of them.
 func (s *Stop) knowsHiddenNames() bool {
 	isUnlisted := func(node int32) bool {
 		v := s.facts.Visibility[node]
@@ -282,8 +283,8 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 }
 
 // topicsWithGap returns the names of the internal topics for which coordsvc could not check the given kind of fact, such
-// as min.insync.replicas. It skips topics that don't matter to the verdict. It also returns advice for the operator.
-// waitingHelps is true if a retry may succeed for all the returned topics.
+// as min.insync.replicas. It skips topics that don't matter to the verdict, and checks that failed because ZooKeeper is
+// down. It also returns advice for the operator. waitingHelps is true if a retry may succeed for all the returned topics.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

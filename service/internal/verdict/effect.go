@@ -37,7 +37,7 @@ type placement struct {
 func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 
 // reallyLeaderless reports whether the partition has no leader. Unlike leaderless, it returns false for a hidden leader
-// (p.Hidden). Metadata omits such a leader only because it lacks the listener that coordsvc uses.
+// (p.Hidden). Such a leader exists, but lacks the listener that coordsvc uses, so Metadata omits it.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
 // neverWorks reports whether writes would fail even with all replicas in sync. One cause is too few replicas. The other is
@@ -116,7 +116,8 @@ func (s *Stop) behind(p *placement) []int32 {
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
 		// A replica that a reassignment adds is out of sync until its data is copied. That may take hours, so don't wait for
-		// such a replica, unless the reassignment is stuck because the replica's broker isn't running (see [Stop.blocksMove]).
+		// such a replica. The is-whole command makes an exception if the move is stuck because the replica's broker isn't
+		// running (see [Stop.blocksMove]).
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
 		return !s.stops(node) && !isCopying
 	})
@@ -128,8 +129,8 @@ func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether to treat the node's replica of partition p as lost for good. That is the case if the replica
-// isn't working, and the operator has given up on the node with --ignore-broker.
+// isGone reports whether to treat the node's replica of partition p as lost for good. That is the case if the replica is
+// down, out of sync or on a failed disk, and the operator has given up on the node with --ignore-broker.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves

@@ -7,9 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome is a group of internal topic partitions with the same fate, which is what would happen to them if the
-// requested brokers stopped. For example, they might be left without a coordinator. Partitions that would move share an
-// Outcome only if they have the same next leader.
+// An Outcome is a set of internal topic partitions that stopping the requested brokers would affect in the same way. For
+// example, they might be left without a coordinator. Partitions that would move share an Outcome only if they have the
+// same next leader.
 type Outcome struct {
 	Fate partitions.Fate
 	// NextLeader is the broker that would become the leader of these partitions. It is set only if Fate is

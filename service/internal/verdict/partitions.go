@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Partition is a partition of an internal topic, and what would happen to it if the requested brokers stopped.
+// A Partition describes a partition of an internal topic, and what would happen to it if the brokers stopped as planned.
 type Partition struct {
 	placement
 
@@ -55,8 +55,8 @@ func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	return n
 }
 
-// NotCounted returns the key types for which coordsvc could not count all keys. [Partitions.Keys] may be too low for
-// these types.
+// NotCounted returns the key types for which coordsvc could not count all keys, so [Partitions.Keys] may be too low. It
+// omits share keys, which Kafka can't list at all.
 func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
 	for _, p := range list {
 		if !p.Counted && inspect.Listable(p.Topic.KeyType) {

@@ -31,7 +31,7 @@ const maxMatcherNames = 64
 
 // A matcher compares a pattern with up to maxMatcherNames topic names at once, using bit operations. Matching the names
 // one by one would be too slow, because an API call may have 256 patterns, and a pattern such as *aaab* takes len(pattern)
-// * len(name) steps for each name.
+// × len(name) steps for each name.
 type matcher struct {
 	// namesByChar indexes the topic names by character and position. For example, namesByChar['x'][2] is the set of names
 	// whose third character is x. The wildcard ? fits any character, so namesByChar['?'][2] is the set of names that have
@@ -123,8 +123,7 @@ func matchStar(candidateSets []nameSet) {
 func matchChar(candidateSets, namesWithChar []nameSet) bool {
 	var remaining nameSet
 
-	// Both slices are indexed by n, the number of characters that the stars have consumed so far. namesWithChar[n] holds the
-	// names whose next character, after the stars have consumed n, equals this pattern character.
+	// Both slices are indexed by n, the number of characters that the stars have consumed so far.
 	for n, names := range namesWithChar[:len(candidateSets)] {
 		candidateSets[n] &= names
 		remaining |= candidateSets[n]

@@ -120,7 +120,8 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 }
 
 // headline returns a Summary whose headline is the verdict in words, followed by the separator and the cause. If that line
-// would be longer than maxHeadline bytes, the cause goes into Summary.Effects instead.
+// is longer than maxHeadline bytes, even after dropping the cluster id where that is allowed, the cause goes into
+// Summary.Effects instead.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {

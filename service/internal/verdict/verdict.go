@@ -131,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists all the facts that coordsvc could not check. NotChecked lists those of them that might conceal a problem,
-	// but did not prevent a verdict. Message mentions them as a caveat.
+	// Gaps lists all the facts that coordsvc could not check. NotChecked lists the gaps that might conceal a problem, but
+	// did not prevent a verdict. Message mentions the gaps in NotChecked as a caveat.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
