@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// goList returns the words that go list prints, sorted and without duplicates.
+// goList runs "go list" with args, and returns the words of its output, sorted and without duplicates.
 func goList(t *testing.T, args ...string) []string {
 	t.Helper()
 	out, err := testenv.Tool(t.Context(), "go", append([]string{"list"}, args...)...).Output()
