@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// serviceConfig makes gRPC balance calls over the instances that are ready, and retry calls that coordsvc
-// could not answer, for example during a restart.
+// serviceConfig tells the gRPC client to spread its calls over the instances that are ready, and to retry calls that
+// coordsvc could not answer, for example during a restart.
 const serviceConfig = `{"methodConfig": [{
 	"name": [{"service": "coordsvc.v1.CoordinatorService"}],
 	"retryPolicy": {
