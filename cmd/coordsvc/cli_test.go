@@ -28,7 +28,7 @@ type outcome struct {
 	out, err string
 }
 
-// coordsvc runs a command on real sockets, and waits for it to finish.
+// coordsvc runs a coordsvc command that uses the real network, and waits for it to finish.
 func coordsvc(t *testing.T, args ...string) outcome {
 	t.Helper()
 	return commandLine{args: args}.run(t)

@@ -48,7 +48,7 @@ func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 	require.Contains(t, got.err, "neither true nor false")
 }
 
-func TestWarningAboutSendingATokenUnencryptedNamesTheHTTPProxy(t *testing.T) {
+func TestUnencryptedTokenWarningMentionsTheHTTPProxy(t *testing.T) {
 	proxy := realSockets.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
 	kafkatest.SetProxy(t, "HTTP_PROXY", proxy)
 	server := kafkatest.BehindProxy(t, "http")

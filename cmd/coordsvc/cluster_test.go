@@ -151,7 +151,7 @@ func TestLookupFailsIfTheBrokerAddressIsAWebServer(t *testing.T) {
 }
 
 // A KRaft controller responds to ApiVersions, but doesn't support FindCoordinator.
-func TestLookupHintsAtAKRaftControllerIfFindCoordinatorIsUnsupported(t *testing.T) {
+func TestLookupSaysThatANodeWithoutFindCoordinatorIsProbablyAController(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RemoveAPI(kafkawire.APIKeyFindCoordinator)
 	got := coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "orders", "payments")
@@ -313,7 +313,7 @@ func TestServeFailsIfItsPortIsInUse(t *testing.T) {
 	require.Contains(t, got.err, "address already in use")
 }
 
-func TestServeIsLiveButNotReadyWhileKafkaIsDown(t *testing.T) {
+func TestServerIsLiveButNotReadyWhileKafkaIsDown(t *testing.T) {
 	b := realSockets.start(t, "serve", "--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 	admin := b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 	require.Equal(t, exitOK, coordsvc(t, "healthcheck", "--admin-address", admin).code)

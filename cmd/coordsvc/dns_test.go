@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns/dnstest"
 )
 
-// namedBrokers starts three healthy brokers, kafka-1:9092 to kafka-3:9092. Resolving a host name that begins with prefix
-// calls the lookup function, which can delay the resolution or make it fail.
+// namedBrokers starts three healthy brokers, kafka-1:9092 to kafka-3:9092. If a host name begins with prefix, the resolver
+// first calls lookup, which can delay the resolution or make it fail.
 func (n network) namedBrokers(t *testing.T, prefix string, lookup dns.LookupFunc) network {
 	t.Helper()
 
@@ -95,7 +95,7 @@ func TestHealthCommandDoesNotBlameABrokerForADNSFailure(t *testing.T) {
 	}
 }
 
-func TestBrokersCommandDistinguishesADNSOutageFromAnUnknownHost(t *testing.T) {
+func TestBrokersCommandDistinguishesDNSOutagesFromUnknownHosts(t *testing.T) {
 	for state, lookup := range map[string]dns.LookupFunc{"unresolved": dnstest.Dead, "down": dnstest.Slow(0)} {
 		simulate(t, func(t *testing.T, n network) {
 			n = n.namedBrokers(t, "kafka-2", lookup)

@@ -73,7 +73,7 @@ func TestClientCommandsExitWith130WhenInterrupted(t *testing.T) {
 	})
 }
 
-// If you add a command, or an exit code to a help text, add a row for it to exitCodes.
+// Each exit code that a command's help text lists needs a test. For a new command or exit code, add a row to exitCodes.
 func TestEveryExitCodeInTheHelpTextsHasATest(t *testing.T) {
 	tested := map[string]bool{
 		"clusters 1": true, "watch 130": true, // see TestCLIListsAndSelectsNamedClusters and TestClientCommandsExitWith130WhenInterrupted

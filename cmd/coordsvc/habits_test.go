@@ -113,7 +113,7 @@ func TestWatchDoesNotCountATimeoutAsACoordinatorChange(t *testing.T) {
 }
 
 // This test covers only the printing. The tests of package shell check that real shells parse the quoted words correctly.
-func TestSuggestedShellCommandIsPrintedVerbatimOrOmittedWhenUnsafe(t *testing.T) {
+func TestSuggestedShellCommandIsPrintedVerbatimIfSafeAndOmittedOtherwise(t *testing.T) {
 	for r := range rune(0x10000) {
 		var out strings.Builder
 		command := "kafka-acls.sh --group " + shell.Quote(`'\`+string(r))

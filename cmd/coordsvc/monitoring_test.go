@@ -49,7 +49,7 @@ var (
 )
 
 // A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it. Its metrics get the
-// Prometheus job "prod". The test also adds metrics of other jobs, to check that the queries don't mix up jobs.
+// label job="prod". The test also adds metrics with other job labels, to check that the queries keep the jobs apart.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // if true, the bootstrap address is a load balancer that no broker advertises

@@ -99,7 +99,7 @@ func (n network) fakeBrokers(t *testing.T) string {
 	return strings.Join(kafkatest.Fake(t, 3, listen).ListenAddrs(), ",")
 }
 
-// coordsvc runs a command on this network, and waits for it to finish.
+// coordsvc is a helper that runs the CLI with args on this network, and waits for the command to finish.
 func (n network) coordsvc(t *testing.T, args ...string) outcome {
 	t.Helper()
 	return commandLine{network: n, args: args}.run(t)

@@ -17,8 +17,8 @@ import (
 
 const outOfFiles = "coordsvc itself has too many open files"
 
-// failDials makes every dial to the given addresses fail with errno. It returns a switch, which the test can set to false to
-// let the dials succeed.
+// failDials makes every dial to the given addresses fail with errno. To let the dials succeed again, set the returned
+// boolean to false.
 func (s *stage) failDials(errno syscall.Errno, addrs ...string) *atomic.Bool {
 	isFailing := new(atomic.Bool)
 	isFailing.Store(true)

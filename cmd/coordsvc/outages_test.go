@@ -184,7 +184,7 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 }
 
 // forgetIdle makes the firewall silently drop the idle connections. The pool should notice this when it checks a
-// connection before reuse. The pool checks only connections that have had no response for a moment, so forgetIdle first
+// connection before reuse. The pool skips that check if the connection has just received a response, so forgetIdle first
 // waits a second.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()

@@ -25,7 +25,7 @@ func failed(key, reason, message string) *coordsvcv1.CoordinatorResult {
 	}
 }
 
-// sampleBatches holds the results of two calls of one bulk lookup. Two of the keys have failed.
+// sampleBatches holds the results of a bulk lookup that was split into two calls. Two of the keys have failed.
 var sampleBatches = [][]*coordsvcv1.CoordinatorResult{
 	{
 		found("orders", 2, "kafka-2.example"),

@@ -329,8 +329,8 @@ func (s *stage) requireSameVerdictInBrokerList(t *testing.T, stop *coordsvcv1.Ok
 	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
 }
 
-// requireTexts checks that the output contains all texts. It ignores case, because a text is capitalized if it begins a
-// sentence.
+// requireTexts checks that output contains each string in texts. It ignores case, because the output capitalizes a phrase
+// that begins a sentence.
 func requireTexts(t *testing.T, who, output string, texts []string) {
 	t.Helper()
 	for _, text := range texts {

@@ -97,7 +97,7 @@ func unmarshal(t *testing.T, text string, m proto.Message) proto.Message {
 
 var (
 	// copyAs matches the collapsed section of a console page that holds the raw API response. Tests remove that section,
-	// because it would contain an expected text even if the visible page didn't.
+	// because it could contain an expected text that the visible page lacks.
 	copyAs    = regexp.MustCompile(`(?s)<details name="copy">.*?</details>`)
 	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
 	anyTag    = regexp.MustCompile(`<[^>]*>`)

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene is a simulated cluster with a problem that is easy to miss. Only one broker, or one kind of response,
-// shows the problem. For example, only broker 3 may have a higher min.insync.replicas. TestSweep makes random requests
-// fail, so coordsvc may never see that setting. Even then, coordsvc must not conclude that all is well.
+// An unevenScene is a simulated cluster with a problem that is easy to miss, because only one broker or one kind of
+// response shows it. For example, broker 3 alone has a higher min.insync.replicas. TestSweep makes random requests fail,
+// so coordsvc might never see broker 3's value. Even then, coordsvc must not conclude that all is well.
 type unevenScene struct {
 	base      string
 	changes   changes
@@ -25,8 +25,8 @@ type unevenScene struct {
 
 type changes []func(node int32, resp kafkawire.Response)
 
-// unevenScenes holds, by name, the scenes with a problem that is easy to miss (see [unevenScene]). Add a scene whenever
-// you teach coordsvc to detect such a problem.
+// unevenScenes holds, by name, the scenes with a problem that is easy to miss (see [unevenScene]), and the healthy scene
+// "right-address" for comparison. Add a scene whenever you teach coordsvc to detect such a problem.
 var unevenScenes = map[string]unevenScene{
 	"one-resized":        {base: "staging", changes: changes{resizeSharesOfThree}, verdict: "NOT_SAFE PARTITIONS_CHANGED"},
 	"one-stricter":       {base: "staging", changes: changes{raiseDefaultOfThree}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},
@@ -114,7 +114,7 @@ func sweepScenes() []string {
 	return slices.Concat(slices.Sorted(maps.Keys(scenes)), withoutRows, slices.Sorted(maps.Keys(unevenScenes)))
 }
 
-// startSweepScene starts the simulated cluster for any name from sweepScenes, with a faultyLink in front of its brokers.
+// startSweepScene starts the named scene of sweepScenes as a simulated cluster, with a faultyLink in front of its brokers.
 func (n network) startSweepScene(t *testing.T, name string) (*stage, *faultyLink) {
 	uneven, ok := unevenScenes[name]
 	if !ok {
@@ -153,7 +153,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopIsCorrectInScenesWhereOneBrokerDiffersFromTheOthers(t *testing.T) {
+func TestOkToStopDetectsEasilyMissedProblemsInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

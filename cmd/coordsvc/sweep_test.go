@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSweep injects a network fault into one kind of request at a time, and compares the command's result with that of a
-// run without the fault. sweep_rules_test.go defines which differences fail this test, which is also called "the sweep".
+// TestSweep ("the sweep") injects a network fault into one kind of request at a time, and compares the command's result
+// with that of a run without the fault. sweep_rules_test.go defines which differences count as failures.
 //
 // To reproduce a failure, add a case to TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding. The failure
 // message gives the scene (the simulated cluster's state), the command and the fault. Run that test many times with
@@ -89,8 +89,8 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 	return r
 }
 
-// A sweepTarget is what [TestSweep] runs while the network to Kafka is faulty: a single command, or a long-running
-// service. The field "scene" selects the simulated cluster.
+// A sweepTarget is what [TestSweep] runs while the network to Kafka is faulty: either one coordsvc command or a
+// long-running coordsvc service. Its scene field names the state of the simulated cluster.
 type sweepTarget struct {
 	scene   string
 	command string        // "" for a service
@@ -113,8 +113,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets picks a random [sweepTarget] for each run of TestSweep. It maps each target to a list of random numbers, one
-// per run of that target. TestSweep uses the first number as the seed for choosing the target's faults.
+// drawTargets picks a random [sweepTarget] for each of the runs that TestSweep makes, where a run tries one fault. The
+// result holds one random number per run, grouped by target. A target's first number seeds the choice of its faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem

@@ -44,8 +44,8 @@ var branchValues = map[string][]string{
 }
 
 // An unsafeTextAPI is a fake service that returns random responses and errors, to exercise all branches of the output
-// code. The strings that it generates contain control characters. Some fields may get a realistic string from branchValues
-// instead. An unsafeTextAPI is not safe for concurrent use.
+// code. Its strings contain control characters, which are unsafe to print. Some fields may get a realistic string from
+// branchValues instead. Only one goroutine may use an unsafeTextAPI at a time.
 type unsafeTextAPI struct {
 	console.API
 

@@ -32,7 +32,7 @@ func TestCommandOutputMatchesTheGoldenTranscripts(t *testing.T) {
 	}
 }
 
-// commandsOf returns the given commands, followed by each command in rows that is not yet in the list.
+// commandsOf returns the commands in first, followed by every other command in rows, once each.
 func commandsOf(rows []sceneRow, first ...string) []string {
 	commands := first
 	for _, row := range rows {
