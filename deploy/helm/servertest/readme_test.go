@@ -16,7 +16,7 @@ import (
 
 var helmBlock = regexp.MustCompile("(?s)```sh\n(helm .*?)```")
 
-// testReadme runs the helm command of the project's README exactly as it is printed, with each Helm version.
+// testReadme runs the helm command exactly as it appears in the project's README, with each Helm version.
 func testReadme(t *testing.T, c *controlPlane) {
 	text, err := os.ReadFile(filepath.Join(repository, "README.md"))
 	if err != nil {
