@@ -135,7 +135,8 @@ func renderAll(t *testing.T, program string, values map[string][]string) string 
 // thirdPartyKind matches objects of cert-manager and of cloud load balancers, which the tests have no Go types for.
 var thirdPartyKind = regexp.MustCompile(`(?m)^kind: (Certificate|HealthCheckPolicy|BackendConfig)$`)
 
-// checkDocumented checks that the objects rendered from a documented example are consistent, and returns the objects.
+// checkDocumented decodes the rendered chart of an example from the docs, and returns the objects. It checks that their
+// selectors, ports, settings and scaling agree with the Deployment.
 func checkDocumented(t *testing.T, rendered string) []object {
 	t.Helper()
 	documents := slices.DeleteFunc(separator.Split(rendered, -1), thirdPartyKind.MatchString)
