@@ -1,6 +1,6 @@
 // Package generate writes the chart's generated files, and checks that they are up to date. It builds values.schema.json
-// and README.md from values.yaml and coordsvc's table of settings. It also fills the chart's directory "files" with the
-// limits of the settings, the alert rules and the dashboard.
+// and README.md from values.yaml and coordsvc's table of settings. It also writes the alert rules, the dashboard and the
+// settings' limits to the chart's "files" directory.
 package generate
 
 import (
@@ -63,8 +63,8 @@ type value struct {
 	members []*value // the nested values, or nil if this value is not a group
 }
 
-// readValues parses values.yaml into a tree. A map counts as a group of values if its first key has a description
-// comment. Otherwise the whole map is a single value.
+// readValues parses values.yaml into a tree. A map's keys become child nodes if its first key has a "# --" description
+// above it. Otherwise the whole map is one leaf.
 func readValues(t *testing.T) *value {
 	t.Helper()
 	var doc yaml.Node
@@ -268,8 +268,8 @@ func limits() []byte {
 	return b.Bytes()
 }
 
-// Editors use the schema's descriptions and types to help users write a values file.
-func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
+// IDEs and text editors use the schema's descriptions and types to help users write a values file.
+func TestValuesInTheChartSchemaHaveDescriptionsAndTypes(t *testing.T) {
 	var made object
 	require.NoError(t, json.Unmarshal(read(t, chart, "values.schema.json"), &made))
 	var walk func(at string, o object)
