@@ -42,7 +42,7 @@ func TestJSONEncoderWritesEveryFieldOfALookupResponse(t *testing.T) {
 	}
 }
 
-// fill sets every field of m, but leaves timestamps at the zero time. In a oneof, it sets only one member, whose index is
+// fill sets every field of m, but leaves timestamps at the Unix epoch. In a oneof, it sets only one member, whose index is
 // the variant argument modulo the number of members.
 func fill(t *testing.T, m protoreflect.Message, variant int) {
 	t.Helper()

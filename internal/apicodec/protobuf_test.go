@@ -125,7 +125,7 @@ func TestProtobufCodecPreservesTheHintFieldOfAResponse(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 
-func TestCodecAndProtobufGoEncodeALookupWarningIdentically(t *testing.T) {
+func TestCodecEncodesALookupWarningLikeTheStandardProtobufLibrary(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{{Key: "a"}, {Key: "b", Warning: new("dead")}}})
 }
 
