@@ -176,8 +176,8 @@ func TestJWTsWithUnknownKeyIDsDoNotEachTriggerAJWKSFetch(t *testing.T) {
 	require.EqualValues(t, 1, i.fetches.Load())
 }
 
-// While a fetch of the JWKS hangs, at most maxWaiting calls may wait for the keys to verify their tokens. Further calls
-// fail at once.
+// A call needs the keys in the JWKS to verify its token. While a fetch of the JWKS hangs, at most maxWaiting calls may
+// wait for it. Further calls fail at once.
 func TestOnlyALimitedNumberOfCallsWaitForAHungJWKSFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
