@@ -94,7 +94,7 @@ func (s *loginService) loginFunc(t *testing.T, kind string) func() error {
 }
 
 // requestsInAMinute tries to log in every second for a minute, as the pool does during an outage. It returns how many
-// requests reached the service.
+// requests reached the login service s.
 func (s *loginService) requestsInAMinute(t *testing.T, logIn func() error) int {
 	t.Helper()
 	s.requests.Store(0)

@@ -107,7 +107,7 @@ func TestInlinePEMCertificatesInThePropertiesFileAreLoaded(t *testing.T) {
 }
 
 // librdkafka allows ssl.ca.location to be a directory of CA certificates in OpenSSL's layout.
-func TestCALocationMayBeADirectory(t *testing.T) {
+func TestCACertificatesAreLoadedFromADirectory(t *testing.T) {
 	f := newTestDir(t)
 	one, two := kafkatest.NewAuthority(t, "one"), kafkatest.NewAuthority(t, "two")
 	f.write("0a1b2c3d.0", one.PEM)

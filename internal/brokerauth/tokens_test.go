@@ -345,8 +345,8 @@ func TestTokenFetchErrorBlamesTheProxyIfTheProxyRefusesTheRequest(t *testing.T) 
 	}
 }
 
-// If the response has no expires_in field, the expiry time comes from the exp claim of the JWT.
-func TestTokenExpiryComesFromTheJWTIfTheResponseLacksExpiresIn(t *testing.T) {
+// If the OAuth token endpoint sends no expires_in field, the expiry time comes from the exp claim of the JWT.
+func TestTokenExpiryComesFromTheJWTIfTheTokenEndpointReportsNone(t *testing.T) {
 	expiry := time.Now().Add(time.Hour).Truncate(time.Second)
 	payload, err := json.Marshal(map[string]any{"exp": expiry.Unix()})
 	require.NoError(t, err)
