@@ -186,7 +186,7 @@ func TestOnlyFileBasedTicketCachesAreSupported(t *testing.T) {
 	}
 }
 
-func TestPrincipalNameIsUnprintableIfEmptyTooLongOrContainingInvalidCharacters(t *testing.T) {
+func TestPrincipalNameIsPrintableUnlessItIsEmptyTooLongOrNotText(t *testing.T) {
 	for _, name := range []string{"app/host.test", "j\u00fcrgen m", strings.Repeat("\u00fc", 255)} {
 		require.True(t, isPrintable(name), name)
 	}

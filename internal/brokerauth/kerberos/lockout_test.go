@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestKeytabThatTheKDCRejectsIsRetriedOnlyAfterTwoHoursOrAKeyChange(t *testing.T) {
+func TestRejectedKeytabIsNotRetriedUntilTwoHoursPassOrTheKeyChanges(t *testing.T) {
 	var failures atomic.Int32
 	kdc := strictKDC(t, &failures, 0)
 	settings := settingsFor(t, "", kdc)
