@@ -225,7 +225,7 @@ func TestIAMLoginToAHostNameWithoutARegionUsesTheRegionOfAnEarlierHost(t *testin
 	require.Len(t, aws.asked, 1)
 }
 
-func TestAccessDeniedErrorSuggestsCheckingTheTrustPolicy(t *testing.T) {
+func TestAWSAccessDeniedErrorSuggestsCheckingTheIAMRoleTrustPolicy(t *testing.T) {
 	startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: refusedRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
