@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestConfigListingIncludesInheritedSettings(t *testing.T) {
+func TestClusterSettingsAreListedWithValuesInheritedFromTheTopLevel(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestLoadSkipsClustersWhenToldToIgnoreKafkaSettings(t *testing.T) {
+func TestIgnoringTheKafkaConfigSectionAlsoIgnoresTheClustersSection(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())

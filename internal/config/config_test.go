@@ -90,7 +90,7 @@ func TestEverySettingIsWellFormedAndHasItsOwnStructField(t *testing.T) {
 	require.Len(t, fields, countLeafFields(reflect.TypeFor[Settings]()), "every field of Settings needs a row in the table")
 }
 
-// countLeafFields counts the fields of a struct that are not structs themselves, including those of nested structs.
+// countLeafFields counts a struct's fields recursively. A nested struct adds its own fields, but doesn't count itself.
 func countLeafFields(t reflect.Type) (n int) {
 	if t.Kind() != reflect.Struct {
 		return 1
@@ -358,7 +358,7 @@ func TestAllConfigErrorsAreReportedAtOnce(t *testing.T) {
 	}, strings.Split(err.Error(), "\n"))
 }
 
-func TestBrokenConfigFileDoesNotCauseAFalseMissingSettingError(t *testing.T) {
+func TestSettingIsNotReportedAsMissingIfTheConfigFileCannotBeParsed(t *testing.T) {
 	_, err := Load(Sources{Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
 		"for example kafka-1.example:9092,kafka-2.example:9092")

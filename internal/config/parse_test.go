@@ -114,7 +114,7 @@ func TestFreeTextSettingsKeepTheirQuotesAndSpaces(t *testing.T) {
 
 // An entry of kafka.brokers is split at commas. An entry of auth.oidc.audience is free text, so it keeps its commas and
 // quotes. Both lists drop empty entries.
-func TestCommasSplitAYAMLListEntryOfBrokersButNotOfOIDCAudiences(t *testing.T) {
+func TestYAMLListEntriesAreSplitAtCommasForBrokersButNotForOIDCAudiences(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:
   brokers:

@@ -21,7 +21,7 @@ func writeProperties(t *testing.T, protocol, more string) string {
 }
 
 // Flags, environment variables and the YAML file override a Kafka client's properties file. The test checks each setting's
-// value, and where Load says that the value came from.
+// value, and the origin that Load reports for it.
 func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
 	path := writeProperties(t, "SASL_SSL", "ssl.truststore.location=/ca.pem\nclient.id=payments\n")
 	yaml := writeFile(t, "kafka:\n  properties-file: "+path+"\n  client-id: of-the-file\n")
