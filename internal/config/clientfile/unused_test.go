@@ -129,7 +129,7 @@ consumer.ssl.cipher.suites=A
 	}
 }
 
-func TestErrorPointsOutANoBreakSpaceInTheJAASConfig(t *testing.T) {
+func TestNonBreakingSpaceInTheJAASConfigIsNamedInTheError(t *testing.T) {
 	_, _, mistakes := read(t, strings.Replace(plainLogin, " ", "\u00a0", 1)+"password=hunter2;")
 	require.Contains(t, strings.Join(mistakes, ""), "no-break space")
 }
