@@ -192,8 +192,8 @@ func revocationCases() map[string]revocationCase {
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
 		// Here coordsvc is more lenient than OpenSSL. The certificate says that its CRL distribution point covers only some
-		// revocation reasons, whereas the CRL itself covers all of them. OpenSSL goes by the certificate, and rejects it for
-		// lack of a CRL for the other reasons. coordsvc goes by the CRL, and accepts the certificate.
+		// revocation reasons, whereas the CRL itself covers all of them. OpenSSL believes the certificate, so it sees the
+		// remaining reasons as uncovered and rejects the certificate. coordsvc believes the CRL, and accepts the certificate.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }

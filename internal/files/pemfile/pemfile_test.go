@@ -59,8 +59,8 @@ func encode(label string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}))
 }
 
-// withNegativeSerial returns the certificate in DER with a negative serial number. Some old CAs issued such certificates,
-// and Go refuses to parse them.
+// withNegativeSerial returns a DER copy of the certificate in which the serial number is negative. Some old CAs issued
+// such certificates, and Go refuses to parse them.
 func (m *certAndKey) withNegativeSerial(t testing.TB) []byte {
 	t.Helper()
 	der := bytes.Replace(m.Raw, []byte{2, 1, 0x55}, []byte{2, 1, 0xd5}, 1)
