@@ -35,7 +35,7 @@ func inAllEncodings(t *testing.T, text string) map[string][]byte {
 	}
 }
 
-func TestDecodeAcceptsUTF8AndUTF16ButRequiresABOMForUTF16(t *testing.T) {
+func TestTextFileMustBeUTF8OrElseUTF16WithAByteOrderMark(t *testing.T) {
 	const text = " Schlüssel 1 \r\n😀 2"
 	for name, content := range inAllEncodings(t, text) {
 		got, err := Decode(content)
@@ -72,7 +72,7 @@ func TestDecodeAcceptsUTF8AndUTF16ButRequiresABOMForUTF16(t *testing.T) {
 	}
 }
 
-func TestNewReaderConvertsAStreamToUTF8(t *testing.T) {
+func TestTextStreamIsConvertedToUTF8(t *testing.T) {
 	text := strings.Repeat("group-ä😀\n", 5000)
 	for name, content := range inAllEncodings(t, text) {
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
