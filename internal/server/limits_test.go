@@ -50,7 +50,7 @@ func blockingService(t *testing.T) (svc *fakeService, inside chan struct{}, open
 	return svc, inside, open
 }
 
-// A limitCounter counts the calls to Config.OnLimit for each setting.
+// A limitCounter counts the calls to Config.OnLimit, by the name of the limit that was reached.
 type limitCounter struct {
 	mu     sync.Mutex
 	counts map[string]int

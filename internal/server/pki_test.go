@@ -114,7 +114,7 @@ type client struct {
 	rest string // the base URL of the REST port, such as https://127.0.0.1:1234
 }
 
-// connect returns a client that trusts ca and presents the given certificates. Clients don't share connections.
+// connect returns a client that trusts ca and presents the given certificates. Each such client has its own connections.
 func (r *runningServer) connect(t testing.TB, ca *kafkatest.Authority, shown ...tls.Certificate) *client {
 	t.Helper()
 	return r.connectWith(t, &tls.Config{RootCAs: ca.Pool(), Certificates: shown, MinVersion: tls.VersionTLS12})

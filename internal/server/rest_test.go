@@ -451,8 +451,8 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-// By default, grpc-gateway lets clients override the method and inject gRPC metadata with HTTP headers. Neither may work
-// here.
+// By default, grpc-gateway lets clients use HTTP headers to override the method and to inject gRPC metadata. coordsvc must
+// allow neither.
 func TestRESTIgnoresMethodOverrideAndGRPCMetadataHeaders(t *testing.T) {
 	var md metadata.MD
 	svc := &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
@@ -588,7 +588,7 @@ func TestRetryAfterHeaderRoundsTheDelayUpToWholeSeconds(t *testing.T) {
 	}
 }
 
-func TestOpenAPIIsServed(t *testing.T) {
+func TestServerServesTheOpenAPIDocument(t *testing.T) {
 	r := start(t, &fakeService{})
 	got := r.do(t, "GET", "/openapi.json", "")
 	require.Equal(t, 200, got.status)

@@ -136,7 +136,7 @@ func failingTwice() (svc *fakeService, calls *atomic.Int32) {
 	}}, calls
 }
 
-// retryPolicy returns the service config that the documentation recommends.
+// retryPolicy returns the gRPC service config (JSON) with the retry policy that docs/grpc.md recommends to clients.
 func retryPolicy(t *testing.T) string {
 	page, err := os.ReadFile("../../docs/grpc.md")
 	require.NoError(t, err)

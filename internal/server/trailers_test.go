@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// gRPC sends a status in HTTP/2 trailers, whose size is limited. This test checks that fitTrailers shortens random statuses
-// enough, including non-ASCII ones, without losing the code, the reason or a detail.
+// gRPC sends a status in HTTP/2 trailers, whose size is limited. fitTrailers must shorten random statuses to fit, even
+// non-ASCII ones, and keep the status code, the ErrorInfo reason and the number of error details.
 func TestStatusesFitTrailers(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
