@@ -37,9 +37,9 @@ var modes = []struct {
 	{name: "metrics+tracing=1", tracing: true, ratio: 1},
 }
 
-// BenchmarkCall measures concurrent gRPC lookups of one key, against stub brokers in the same process. cpu-µs/op is the CPU
-// time of the whole process, including clients and brokers, which is steadier than wall time on a busy machine. Compare the
-// modes with benchstat -col /mode.
+// BenchmarkCall measures concurrent gRPC lookups of one key, against stub brokers in the same process. cpu-µs/op is the
+// CPU time of the whole process, including clients and brokers. On a busy machine it is steadier than wall time. There is
+// one sub-benchmark per telemetry mode; compare them with benchstat -col /mode.
 func BenchmarkCall(b *testing.B) { benchmark(b, keysOf(1)) }
 
 // BenchmarkBatch is BenchmarkCall with 1,000 keys.
@@ -198,7 +198,7 @@ func BenchmarkHooks(b *testing.B) {
 	}
 }
 
-// discardExporter is a span exporter that discards all spans.
+// discardExporter lets a benchmark measure the cost of tracing without the cost of sending the spans anywhere.
 type discardExporter struct{}
 
 func (discardExporter) ExportSpans(context.Context, []sdktrace.ReadOnlySpan) error { return nil }

@@ -124,7 +124,7 @@ func TestMetricsAreLabeledWithTheClusterName(t *testing.T) {
 	}
 }
 
-// brokersOf returns the status of a reachable broker for each node id.
+// brokersOf builds one BrokerStatus for each node id, and marks them all as reachable.
 func brokersOf(nodes ...int32) []pool.BrokerStatus {
 	all := make([]pool.BrokerStatus, len(nodes))
 	for i, node := range nodes {

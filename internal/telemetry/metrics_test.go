@@ -32,7 +32,7 @@ import (
 
 // A call that exceeds limits.max-waiting-keys must get an error that names the setting, and be counted in
 // coordsvc_limits_met_total. This limit is a special case, because service.Finder enforces it instead of the server.
-func TestLookupWithMoreKeysThanTheQueueLimitIsRefusedAndCountedInAMetric(t *testing.T) {
+func TestLookupOverTheQueueLimitIsRefusedAndCountedInAMetric(t *testing.T) {
 	r := start(t, options{finder: service.FinderConfig{MaxWaitingKeys: 2}})
 	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}})
 	require.NoError(t, err)

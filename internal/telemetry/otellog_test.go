@@ -25,7 +25,7 @@ import (
 const credential = "s3cr3t"
 
 // exportSpan exports one span to the endpoint, and returns the log and the export error. It checks that every log line is
-// JSON, and that neither the log nor the error contains the credential.
+// JSON, and that neither the log nor the error contains the test's secret, [credential].
 func exportSpan(t *testing.T, endpoint string) (log string, err error) {
 	t.Helper()
 	buffer := new(testenv.Buffer)
