@@ -10,7 +10,7 @@ import (
 
 // The stub accepts messages that franz-go has signed, with or without a session token. It rejects a wrong host, a
 // changed message and a wrong secret key.
-func TestStubAcceptsValidMSKIAMSignaturesAndRejectsInvalidOnes(t *testing.T) {
+func TestStubBrokerAcceptsOnlyValidIAMSignaturesForAmazonMSK(t *testing.T) {
 	const host = "b-1.demo.abc123.c2.kafka.eu-west-1.amazonaws.com"
 	secretOf := func(id string) string { return map[string]string{AWSAccessKeyID: AWSSecretAccessKey}[id] }
 	for _, token := range []string{"", "to/ken+with=signs"} {

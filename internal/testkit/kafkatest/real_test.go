@@ -61,7 +61,7 @@ func keyOf(t *testing.T, b *Broker, node int32) string {
 	return ""
 }
 
-// A test can set up a second listener with SCRAM users by using only Options.
+// The fields of Options are enough to set up a second listener and its SCRAM users.
 func TestKafkaBrokerStartsWithAnExtraListenerThatRequiresSASL(t *testing.T) {
 	RequireReal(t, "4.4.0")
 	const scram = "listener.name.clients.scram-sha-256.sasl.jaas.config"

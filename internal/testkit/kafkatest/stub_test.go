@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// client is one connection to a stub, which sends and receives whole frames.
+// A client sends and receives whole frames over one connection to a stub.
 type client struct {
 	net.Conn
 	t *testing.T
@@ -118,7 +118,7 @@ func TestStubBrokerAnswersApiVersionsMetadataAndFindCoordinatorByDefault(t *test
 	})
 }
 
-// RawFind can read the stub's responses in every FindCoordinator version.
+// The stub must answer every FindCoordinator version. The test asks it with RawFind, a minimal client for tests.
 func TestStubBrokerAnswersFindCoordinatorInVersions0To6(t *testing.T) {
 	s := NewStub(t, StubConfig{Node: 4})
 	for v := range int16(7) {
@@ -188,7 +188,7 @@ func TestStubRespondsLikeTheKafkaVersionItImitates(t *testing.T) {
 	})
 }
 
-func TestStubBrokerDisconnectsFailsOrDelaysResponsesAsConfigured(t *testing.T) {
+func TestStubBrokerSimulatesTheConfiguredFaults(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *Network) {
 		tests := []struct {
 			name   string
