@@ -18,7 +18,7 @@ import (
 //   - 15 dials for each connection that the pool may have to one broker. The backoff (at least 80, 160, 320 and 640 ms)
 //     limits a failing connection to 5 attempts in a second, and each attempt can take 3 dials to negotiate API
 //     versions.
-//   - The dials to replace lostConnections, the number of lookup connections closed in the last second.
+//   - 1 dial for each lookup connection closed in the last second (lostConnections), or 3 if the negotiation needs them.
 //   - A flat 15 dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lostConnections int) int {
 	each := 1

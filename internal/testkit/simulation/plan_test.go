@@ -34,7 +34,7 @@ type plan struct {
 	finder service.FinderConfig
 }
 
-// advertised selects the broker addresses that Metadata returns.
+// advertised is the kind of broker addresses that Metadata returns: real ones, unreachable ones, or none.
 type advertised uint8
 
 const (

@@ -25,7 +25,8 @@ type leaderTerm struct {
 
 var keyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
 
-// newTruth generates random leader changes until faultsEnd. After that, every partition has a leader.
+// newTruth generates the true history of partition leaders for a run. Leaders change at random until faultsEnd. After
+// that, every partition has a leader.
 func newTruth(r *rand.Rand, nodes int, faultsEnd time.Duration) truth {
 	t := truth{partitions: map[kafkawire.KeyType][][]leaderTerm{}}
 	pace := pick(r, 200*time.Millisecond, time.Second, 4*time.Second, time.Hour)
