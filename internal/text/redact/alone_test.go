@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRedactionTellsSettingNamesFromPasswords(t *testing.T) {
+func TestRedactionDistinguishesSettingNamesFromPasswords(t *testing.T) {
 	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "kafkaOAuthSecret", "KAFKA_1_USER", "db1.password", "größe"} {
 		require.True(t, IsName(name), name)
 	}
