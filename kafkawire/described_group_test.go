@@ -55,8 +55,8 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	}[key]
 }
 
-// withoutAssignments clears the Assignment of each group in m, so that messages can be compared. The decoder computes an
-// Assignment from the members' subscriptions and assignments, so it may differ after encoding and decoding again.
+// withoutAssignments clears the Assignment field of each group in m, so that messages can be compared. The decoder derives
+// that field from the data of the group's members, so it may differ after a round trip through encoding and decoding.
 func withoutAssignments(m Request) Request {
 	if value := reflect.ValueOf(m).Elem(); value.CanConvert(reflect.TypeFor[describedGroups]()) {
 		groups := value.FieldByName("Groups").Interface().([]DescribedGroup)

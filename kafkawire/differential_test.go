@@ -853,7 +853,8 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 				return
 			}
 		}
-		// kmsg reads an array length over 2,147,483,647 as a negative number, which stands for a null array.
+		// Tolerate this difference: kafkawire rejects an array length over 2,147,483,647, but kmsg reads it as a negative
+		// number, which stands for a null array.
 		if isCountOverflow(err) {
 			return
 		}
@@ -875,7 +876,7 @@ func newKmsg(m message) kmsgMessage {
 	panic(m.name)
 }
 
-// fromKmsg converts a kmsg message of ApiVersions or FindCoordinator to the equivalent kafkawire message.
+// fromKmsg converts an ApiVersions or FindCoordinator message from its kmsg type to the equivalent kafkawire type.
 func fromKmsg(k kmsgMessage, v Version) Request {
 	switch k := k.(type) {
 	case *kmsg.ApiVersionsRequest:

@@ -339,8 +339,8 @@ func TestEncodeAppendsToTheGivenBuffer(t *testing.T) {
 	})
 }
 
-// The test cuts each body off at every offset. Decode must return ErrTruncated and leave the message empty, unless only the
-// optional throttle time of an ApiVersions response is missing.
+// The test cuts each body off at every offset. Decode must return ErrTruncated and leave the message empty. The exception
+// is a cut just before the throttle time of an ApiVersions v1 or v2 response, because that field is optional.
 func TestDecodeRejectsTruncatedMessages(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		_, encoded := sample(t, m, v)
@@ -392,8 +392,8 @@ func TestEncodeAndDecodeRejectUnsupportedVersions(t *testing.T) {
 	}
 }
 
-// withTags returns a copy of an encoded message with the given tagged fields at its end. They replace the last byte,
-// which is the message's number of tagged fields (0).
+// withTags returns a copy of an encoded message with tagged fields added. The message's last byte is its count of tagged
+// fields (0). That byte is replaced by tags, which must begin with the new count.
 func withTags(encoded []byte, tags string) []byte {
 	return append(append([]byte(nil), encoded[:len(encoded)-1]...), tags...)
 }
