@@ -302,7 +302,7 @@ func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestProblemMessageSaysABrokerMayBeHungOnlyIfDialsTimeOut(t *testing.T) {
+func TestUnreachableBrokerErrorSuggestsAHangOnlyAfterDialTimeouts(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))

@@ -153,7 +153,7 @@ func TestIdleConnectionsAreClosedExceptOnePerBroker(t *testing.T) {
 
 // The pool normally pings with Metadata, but some proxies don't support that API. The pool must then ping with
 // ApiVersions, and stay ready.
-func TestBrokerThatLacksTheMetadataAPIIsPingedWithApiVersions(t *testing.T) {
+func TestPoolPingsWithApiVersionsIfTheBrokerDoesNotSupportMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)

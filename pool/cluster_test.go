@@ -316,7 +316,7 @@ func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 }
 
 // A waiting caller gets the first connection that becomes free, even if the pool has started a dial for that caller.
-func TestAcquireTakesTheFirstFreeConnectionWithoutWaitingForItsDial(t *testing.T) {
+func TestAcquireTakesAReleasedConnectionInsteadOfWaitingForANewOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -518,7 +518,7 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 
 // A broker restart makes four lookups fail at once. The pool must count them as one failure, or it would avoid the broker
 // for too long. Half a second later, the broker must get its usual share of the lookups again.
-func TestPoolSoonReusesABrokerAfterItsRestartMadeSeveralLookupsFail(t *testing.T) {
+func TestPoolSoonReusesARestartedBrokerEvenIfSeveralLookupsFailedAtOnce(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

@@ -351,7 +351,7 @@ func TestRequestIsNotSentIfTheBrokerDoesNotSupportItsVersion(t *testing.T) {
 
 // When a lookup fails, Kafka 0.8.2 wrongly sets the response's correlation id to 0. The pool can match such a response to
 // its request only if no other request is in flight.
-func TestPoolToleratesAWrongCorrelationIDFromVeryOldBrokers(t *testing.T) {
+func TestPoolToleratesCorrelationIDZeroOnlyIfOneRequestIsInFlight(t *testing.T) {
 	zero := func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) }
 	for name, test := range map[string]struct {
 		requests int
@@ -414,7 +414,7 @@ func TestPoolBacksOffFromABrokerThatSendsItsApiVersionsResponseTwice(t *testing.
 }
 
 // The broker sends its response twice. If the pool kept the connection, the next caller would read the second copy.
-func TestUnexpectedBytesAfterAResponseCloseTheConnection(t *testing.T) {
+func TestConnectionIsClosedIfUnexpectedBytesFollowAResponse(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, respondTwice)

@@ -44,7 +44,7 @@ func formCluster(stubs ...*kafkatest.Stub) {
 }
 
 // When broker 3 stops and disappears from Metadata, [Cluster.CutOff] must report nothing. The bootstrap address here is an
-// alias that still responds. It leads to broker 1, but until the pool learns that, it could be broker 3.
+// alias for broker 1, so it still responds. The pool must not mistake those responses for broker 3's.
 func TestStoppedBrokerIsNotReportedAsCutOffFromTheCluster(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

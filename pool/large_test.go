@@ -18,7 +18,7 @@ func announceSize(size uint32) kafkatest.Handler {
 	return kafkatest.Raw(binary.BigEndian.AppendUint32(nil, size))
 }
 
-func TestDefaultMaxListBytesFitsHalfAMillionGroups(t *testing.T) {
+func TestListGroupsResponseWith500000GroupsFitsTheDefaultSizeLimit(t *testing.T) {
 	const groups, sample = 500_000, 1000
 	list := &kafkawire.ListGroupsResponse{}
 	for i := range sample {
@@ -29,7 +29,7 @@ func TestDefaultMaxListBytesFitsHalfAMillionGroups(t *testing.T) {
 	require.Less(t, len(frame)*(groups/sample), DefaultConfig().MaxListBytes)
 }
 
-func TestGroupAndTransactionListsAreAcceptedUpToTheirOwnSizeLimit(t *testing.T) {
+func TestListResponsesMayExceedTheUsualSizeLimitButNotMaxListBytes(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB, above the usual 16 MiB limit
 	for i := range list.Groups {

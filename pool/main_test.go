@@ -103,7 +103,7 @@ func simulated(t *testing.T, test func(t *testing.T, network *kafkatest.Network)
 	synctest.Test(t, func(t *testing.T) { test(t, kafkatest.NewNetwork()) })
 }
 
-// acquire borrows a connection to any broker. The lease is released at the end of the test, unless the test does so first.
+// acquire borrows a connection to any broker. If the test doesn't release the lease, it is released when the test ends.
 func acquire(t testing.TB, c *Cluster) *Lease {
 	t.Helper()
 	lease, err := c.Acquire(t.Context(), 0)

@@ -72,7 +72,7 @@ func (o *outage) logDirs(ctx context.Context, broker int) error {
 	return o.send(ctx, broker, new(kafkawire.DescribeLogDirsRequest), new(kafkawire.DescribeLogDirsResponse))
 }
 
-// dropConnections makes the brokers close all connections, and waits until the pool has reconnected.
+// dropConnections makes the brokers close all connections, and sleeps long enough for the pool to reconnect.
 func (o *outage) dropConnections() {
 	for _, stub := range o.stubs {
 		stub.Disconnect()
@@ -227,9 +227,9 @@ func TestPoolConsidersAZooKeeperOutageOverOnlyWhenABrokerReturnsTopicConfigs(t *
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
 
-				// The request that got stuck above may still block a broker thread. So the pool must still refuse requests that
-				// could block another one (see [OneHandler]). Only a response that contains configs proves that ZooKeeper is back,
-				// and the response above had none.
+				// The request that got stuck above might still be blocking a broker thread. So the pool must keep refusing
+				// requests that could block a second thread (see [OneHandler]). Only a response that contains configs proves that
+				// ZooKeeper is back, and the response above had none.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))

@@ -44,7 +44,7 @@ func serveSOCKS5(client net.Conn, network *kafkatest.Network) {
 	io.Copy(broker, client)
 }
 
-func TestLookupsGoThroughASOCKS5ProxyAndErrorsHideProxyCredentials(t *testing.T) {
+func TestSOCKS5ProxyIsUsedForLookupsAndItsCredentialsStayOutOfErrors(t *testing.T) {
 	for name, test := range map[string]struct{ proxy, broker, says string }{
 		"works":          {"ada:s3cret@proxy:1080", "broker-1:9092", ""},
 		"wrong password": {"ada:s3cret2@proxy:1080", "broker-1:9092", "the proxy proxy:1080 refuses the login"},

@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A broker that throttles a client stops reading its requests, so the next request times out. The pool must blame the
-// quota for that timeout, although an unanswered DescribeConfigs request can also mean that ZooKeeper is down.
+// A broker that throttles a client stops reading its requests, so the next request times out. Here that request is
+// DescribeConfigs, which can also time out when ZooKeeper is down. The pool must blame the quota, and not ZooKeeper.
 func TestTimeoutCausedByThrottlingIsReportedAsAQuotaError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const throttle = 5 * time.Second

@@ -192,8 +192,8 @@ func TestPasswordEchoedByANonKafkaServerIsRedacted(t *testing.T) {
 	}
 }
 
-// If a client sends a request without authenticating, a SASL listener closes the connection and returns no error. So the
-// pool has to guess the cause.
+// If a client sends a request without authenticating, a SASL listener closes the connection without sending an error code.
+// So the pool has to guess the cause.
 func TestErrorSuggestsSASLIfTheListenerRequiresIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

@@ -186,7 +186,7 @@ func TestSASLReauthenticationUsesTheLatestOAuthToken(t *testing.T) {
 	})
 }
 
-func TestPoolClosesWithoutErrorDuringASASLReauthentication(t *testing.T) {
+func TestPoolClosesWithoutErrorDuringSASLReauthentication(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 10 * time.Second}
@@ -203,7 +203,7 @@ func TestPoolClosesWithoutErrorDuringASASLReauthentication(t *testing.T) {
 	})
 }
 
-func TestConnectionReportsThatItsSASLSessionExpiresSoonAndCanBeReplaced(t *testing.T) {
+func TestConnectionWhoseSASLSessionIsAboutToExpireCanBeReplaced(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: testUsers(), Session: time.Minute})

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// startWithPassword starts a pool that logs in with SASL/PLAIN, and has the bootstrap hosts "a" and "b". It returns after
-// the pool's first connections to these hosts have been closed as idle.
+// startWithPassword starts a pool that has the bootstrap hosts "a" and "b" and logs in with SASL/PLAIN. It returns after
+// the pool has closed its first connections to these hosts for being idle.
 func (m *movingNames) startWithPassword(t *testing.T, password func() (string, error)) *kafkatest.SASL {
 	t.Helper()
 

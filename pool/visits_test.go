@@ -28,8 +28,8 @@ const (
 	oneRound = 25 * time.Second
 )
 
-// A movingNames is a test setup with two Kafka clusters, east and west, and with bootstrap host names that a test can
-// point at either cluster, like DNS records. Changing a name doesn't affect open connections.
+// A movingNames is a test setup with two Kafka clusters, east and west. As with DNS records, a test can point each
+// bootstrap host name at either cluster. Pointing a name elsewhere doesn't affect open connections.
 type movingNames struct {
 	*Cluster
 
@@ -89,8 +89,8 @@ func (m *movingNames) resolve(addr string) string {
 	return targets[turn%len(targets)]
 }
 
-// startPool starts a pool whose bootstrap addresses are the host names passed to [movingNames.point] so far. It then waits
-// 10 seconds, so it returns before the pool's first periodic check of these addresses is due.
+// startPool starts a pool whose bootstrap addresses are the host names passed to [movingNames.point] so far. It lets the
+// pool run for 10 seconds, which is too short for the pool's first periodic check of these addresses to become due.
 func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	t.Helper()
 
@@ -306,14 +306,14 @@ func TestProbesOfBootstrapAddressesAreInfrequentAndLeakNoConnections(t *testing.
 	}
 }
 
-func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T) {
+func TestPoolIgnoresAStaleBrokerListFromABootstrapServer(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
 		// Below, a bootstrap address returns a stale broker list. First wait until the pool has closed its initial connections
-		// to those addresses. The pool pings open connections with Metadata requests, which would fetch the correct list. That
-		// could hide a bug in which the pool accepts the stale one.
+		// to the bootstrap addresses. The pool pings open connections with Metadata requests, which would fetch the correct
+		// list. That could hide a bug in which the pool accepts the stale one.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
