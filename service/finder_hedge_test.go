@@ -82,8 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// The next lookup sends a second request for the same key. Delay its response by 1 ms, so that the slow response
-				// (node id 7) arrives first and goes to the lookup in the goroutine above.
+				// The next lookup sends a second request for the same key. Delay that response by 1 ms, so that the response to
+				// the first request (node id 7) arrives earlier and goes to the lookup in the goroutine above.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

@@ -120,8 +120,8 @@ func TestOtherLookupsSucceedWhileSomeKeysMakeBrokersDisconnect(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				// Start with a successful lookup, so that the pool trusts at least one broker. It redials a trusted broker at once
-				// after the disconnects below, but backs off from the others.
+				// Start with a successful lookup, so that at least one broker has a record of success. After the disconnects
+				// below, the pool redials such a broker at once, but backs off from the others.
 				r.requireFound(r.find(time.Second, "warm"))
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
 
@@ -204,8 +204,8 @@ func TestLookupSucceedsDespiteDisconnectsAndSlowBrokers(t *testing.T) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
-							// If quick is 1, answer one request at once after the two disconnects. The Finder then expects fast brokers,
-							// so its timeout is too short for the slow responses that follow.
+							// If quick is 1, answer the first request after the two disconnects without delay. The Finder then expects
+							// fast brokers, so its timeout is too short for the slow responses that follow.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:

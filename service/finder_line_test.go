@@ -121,7 +121,7 @@ func TestKeysWaitingForAConnectionAreDroppedWhenTheirCallersGiveUp(t *testing.T)
 
 // 200 calls each repeat the same key 5,000 times, and then give up. Removing a call from the queue must take time linear
 // in its number of keys, because the Finder holds its mutex meanwhile, which blocks other lookups.
-func TestRemovingCallsWithManyDuplicateKeysFromTheQueueIsFast(t *testing.T) {
+func TestAbandoningAQueuedLookupIsFastEvenWithManyDuplicateKeys(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	calls := make([]*findCall, 200)
 	for i := range calls {

@@ -388,11 +388,11 @@ func countOpenFiles(t testing.TB) int {
 	return len(list)
 }
 
-// isSampled reports whether to test the hostile broker at this index of kafkatest.OddBrokers. Huge responses are slow to
-// decode, so it picks every fifth index. Under "make test-full-size", it picks them all.
+// isSampled reports whether to test the entry at this index of kafkatest.OddBrokers. It is used for Hostile brokers, whose
+// huge responses are slow to decode. It picks every fifth index, or all of them under "make test-full-size".
 func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
 
-// maxHeapGrowth is how many bytes of heap the responses of a hostile broker may use.
+// maxHeapGrowth limits how much the heap may grow, in bytes, while coordsvc handles a hostile broker's responses.
 const maxHeapGrowth = 32 << 20
 
 // TestHostileAnswersCostLittle checks that a response that is crafted to exhaust memory grows the heap by less than 32
@@ -437,7 +437,7 @@ func (m *heapMeter) sample() {
 	defer m.mu.Unlock()
 	size := heapSize()
 	m.peak = max(m.peak, size)
-	// Collect once the heap has grown by more than 1 MiB since the last collection.
+	// Collect garbage whenever the heap has grown by more than 1 MiB since the last collection.
 	if size > m.collected+maxGarbage {
 		runtime.GC()
 		m.collected = heapSize()

@@ -36,8 +36,8 @@ func (r *rig) findInBackground(wg *sync.WaitGroup, keys ...string) {
 // linger is how long a batch waits for more keys if the Finder is busy.
 const linger = 500 * time.Microsecond
 
-// lingerAbove is how many keys can be pending before the Finder counts as busy. Only a busy Finder delays a batch so that
-// further calls can join.
+// lingerAbove is a threshold: the Finder counts as busy only if more keys than this are pending. Only a busy Finder delays
+// a batch so that further calls can join.
 const lingerAbove = 16
 
 // waitHalfALinger sleeps for half of [linger], the time for which a batch may wait for more keys. A test can then tell
@@ -95,7 +95,7 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 
 // The Finder waits to fill a batch only when it is busy, with more than lingerAbove keys pending. A key counts each time
 // that it is asked for, so many lookups of the same key can make the Finder busy.
-func TestLookupsAreBatchedUnderLoadEvenIfAllAskForOneKey(t *testing.T) {
+func TestLookupsAreBatchedUnderLoadEvenIfAllAskForTheSameKey(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -127,8 +127,8 @@ func TestLookupBatchIsSentEarlyOnce100KeysAreQueued(t *testing.T) {
 	})
 }
 
-// Before Kafka 3.0, a request has only one key, and a broker answers the requests of a connection one after the other. So
-// the Finder spreads the keys over all connections. This test has 8 of them.
+// A broker answers the requests on a connection one after the other, and before Kafka 3.0 a request has only one key. So
+// the Finder spreads the keys over all connections. This test has 8 connections: 4 to each of two brokers.
 func TestLookupsUseParallelConnectionsIfBrokersAcceptOnlyOneKeyPerRequest(t *testing.T) {
 	const perKey = 10 * time.Millisecond
 	for _, c := range []struct {

@@ -22,8 +22,8 @@ const (
 	timePerRequest = 100 * time.Microsecond
 )
 
-// An oldKafka is a Finder whose brokers imitate Kafka 2.8, which accepts only one key per request. It runs in simulated
-// time.
+// An oldKafka holds a Finder and stub brokers that run in simulated time. The brokers imitate Kafka 2.8, so they accept
+// only one key per request.
 type oldKafka struct {
 	t       *testing.T
 	brokers []*kafkatest.Stub

@@ -83,9 +83,9 @@ func TestAddressAdvertisedByTwoBrokersIsReportedAsAProblem(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. coordsvc usually
-// identifies a broker through DescribeConfigs, but the simulated brokers report no id there. So ListKeys
-// must notice from the lists alone.
+// Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. coordsvc usually detects this from
+// the broker id in a DescribeConfigs response, but the simulated brokers omit that id. So ListKeys must detect it from the
+// identical group lists.
 func TestListKeysNoticesWhenTwoAddressesLeadToOneBroker(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})

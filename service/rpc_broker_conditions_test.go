@@ -258,7 +258,7 @@ func TestClusterHealthCheckNamesACrashedBrokerInItsHeadline(t *testing.T) {
 	})
 }
 
-func TestStoppingABrokerIsNotSafeIfTheQuorumIsDownEvenWithIgnoreQuorum(t *testing.T) {
+func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
 
 	// afterElection makes the first response say that the quorum has no leader. All later responses have the given code.

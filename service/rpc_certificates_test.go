@@ -114,7 +114,7 @@ func TestClusterHealthCheckReportsARevokedBrokerCertificate(t *testing.T) {
 	})
 }
 
-func TestOkToStopSaysSafeDespiteAnExpiredCertificateUnlessAHandshakeFails(t *testing.T) {
+func TestOkToStopSaysSafeDespiteAnExpiredCertificateIfNoHandshakeFails(t *testing.T) {
 	for name, tc := range map[string]struct {
 		client     *tls.Config
 		change     func(*testing.T, *expiredCluster)

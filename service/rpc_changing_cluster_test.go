@@ -115,8 +115,8 @@ func (c *changingCluster) responses() map[string]int {
 
 const (
 	heldFor = 4500 * time.Millisecond
-	// changeAfter is the time from the first delayed response until the cluster changes. It lets the other responses arrive
-	// first, so that they show the old state.
+	// changeAfter is how long after the start of a stall (see [changingCluster.hold]) the cluster changes. It gives the
+	// responses that aren't stalled time to arrive, so that they show the old state.
 	changeAfter = 900 * time.Millisecond
 )
 
@@ -146,8 +146,8 @@ func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time
 	return changedAt
 }
 
-// reportChange returns a function that changes what the brokers report about the cluster. It opens or closes no
-// connection.
+// reportChange returns a function that changes what the brokers report about the cluster, but leaves all
+// connections as they are.
 func reportChange(change func(*democluster.Layout)) func(*link) {
 	return func(l *link) { l.brokers.Report(change) }
 }
@@ -206,8 +206,8 @@ var harmlessChanges = map[string]func(*link){
 	"a reassignment starts and ends": reportChange(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
 }
 
-// verdictCalls maps each command that gives a verdict to a function that runs it. The function returns the reasons for a
-// negative verdict. is-whole judges the cluster's health. The other commands judge whether broker 1 is safe to stop.
+// verdictCalls maps each command that gives a verdict to a function that runs it and returns the reasons for a negative
+// verdict. "is-whole" judges the cluster's health. "ok-to-stop" and "partitions" judge whether broker 1 is safe to stop.
 var verdictCalls = map[string]func(context.Context, *CoordinatorService, *durationpb.Duration) ([]*coordsvcv1.StopReason, error){
 	"ok-to-stop": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
 		resp, err := Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: timeout}, (*CoordinatorService).OkToStop)
@@ -281,8 +281,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// If this subtest delays the responses that list the brokers, the call may depend on the only broker that has
-					// answered so far. If the change then crashes that broker, the call fails, which is acceptable.
+					// If this subtest delays the responses that list the brokers, the call may know only one working broker. If the
+					// injected change then crashes that broker, the call fails, which is acceptable.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

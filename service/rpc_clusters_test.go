@@ -82,8 +82,8 @@ func TestLookupErrorsStartWithTheClusterName(t *testing.T) {
 	}
 }
 
-// All clusters share one limit on the calls in flight. A cluster that never responds must leave room for calls to the
-// other clusters.
+// All clusters share one limit on the calls in flight. Calls to a cluster that never responds must not use up that limit,
+// or the other clusters would be starved.
 func TestHungClusterDoesNotStarveCallsToOtherClusters(t *testing.T) {
 	stuck, stub := serviceOver(t)
 	waiting := make(chan struct{}, 10)

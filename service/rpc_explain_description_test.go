@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// serviceOfLayout returns a service whose cluster has this layout.
+// serviceOfLayout starts a fake Kafka cluster with the given layout, and returns a service that uses it.
 func serviceOfLayout(t *testing.T, layout democluster.Layout) *CoordinatorService {
 	t.Helper()
 	layout.Listen = kafkatest.ListenReserved(t)

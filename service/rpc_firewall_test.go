@@ -54,8 +54,8 @@ func questionOf[Request, Response any](req Request, method func(*CoordinatorServ
 	return func(t *testing.T, s *CoordinatorService) string {
 		resp, err := Call(t.Context(), s, req, method)
 		if err != nil {
-			// Some errors are expected: OkToStop refuses to consider a cluster's only broker, and __consumer_offsets may not
-			// exist yet.
+			// Some errors are expected: OkToStop rejects a request to stop a cluster's only broker, and __consumer_offsets may
+			// not exist yet.
 			require.Contains(t, []codes.Code{codes.InvalidArgument, codes.NotFound}, status.Code(err), "%v", err)
 			return err.Error()
 		}

@@ -77,8 +77,8 @@ func (b *groupBroker) readCount() (n int) {
 	return n
 }
 
-// listAllPages calls ListKeys until the last page, and returns all keys and all pages. The last argument chooses the
-// service instance for each page number.
+// listAllPages calls ListKeys until the last page, and returns all keys and all pages. It sends the request for page n,
+// counted from 0, to the service that instance(n) returns.
 func listAllPages(ctx context.Context, t *testing.T, req *coordsvcv1.ListKeysRequest, instance func(page int) *groupBroker) (names []string, pages []*coordsvcv1.ListKeysResponse) {
 	t.Helper()
 	for req = proto.CloneOf(req); ; {

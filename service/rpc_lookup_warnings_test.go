@@ -205,9 +205,9 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. A large cluster is the hard case:
-// to save traffic, the pool normally pings its brokers with ApiVersions instead of Metadata. Such pings don't reveal the
-// fencing, so the pool must learn of it from the periodic Metadata refresh.
+// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. That is the hard case, because in a
+// large cluster the pool saves traffic by pinging with ApiVersions instead of Metadata. Only Metadata reveals the fencing,
+// so the pool must learn of it from the periodic Metadata refresh.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

@@ -38,7 +38,7 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestClusterHealthCheckWarnsThatItAssumesAQuorumObserverIsAController(t *testing.T) {
+func TestHealthCheckWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
 		whole, warns   bool
@@ -64,7 +64,7 @@ func TestClusterHealthCheckWarnsThatItAssumesAQuorumObserverIsAController(t *tes
 	}
 }
 
-func TestOkToStopWarnsThatItAssumesANonBrokerQuorumObserverIsAController(t *testing.T) {
+func TestOkToStopWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serviceWithObservers(t)
 		for node, warns := range map[int32]bool{1: false, 4: true, 8: false} {

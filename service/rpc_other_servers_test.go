@@ -106,7 +106,7 @@ func TestOkToStopReportsWhichUnsupportedAPIPreventedACheck(t *testing.T) {
 	}
 }
 
-func TestACLsAreNotBlamedIfTheClusterDoesNotSupportThem(t *testing.T) {
+func TestMissingTopicIsNotBlamedOnACLsIfTheClusterDoesNotSupportACLs(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
 		withoutAPIs(resp, kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeLogDirs, kafkawire.APIKeyMetadata)
 		if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {

@@ -37,8 +37,8 @@ type answers struct {
 	errs       [4]error
 }
 
-// askEverything calls OkToStop for broker 1, IsWhole, FindCoordinators with Explain, and ListPartitions. A timeout of 0
-// means the default.
+// askEverything makes four calls: OkToStop (for broker 1), IsWhole, FindCoordinators (with Explain) and ListPartitions. A
+// timeout of 0 means the default.
 func askEverything(t *testing.T, s *CoordinatorService, timeout time.Duration) (a answers) {
 	var limit *durationpb.Duration
 	if timeout > 0 {
@@ -167,7 +167,7 @@ func TestSingleLostRequestIsNotReportedAsAnOutage(t *testing.T) {
 	}
 }
 
-func TestBrokerThatOnlyCoordsvcCannotReachIsNotReportedAsDown(t *testing.T) {
+func TestUnreachableBrokerIsNotReportedAsDownIfTheClusterStillSeesIt(t *testing.T) {
 	for name, fault := range map[string]func(*link, int32){"refused": (*link).kill, "dropped": (*link).dropPackets, "closed": (*link).hangUp} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

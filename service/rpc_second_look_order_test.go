@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster for tests that ask whether broker 1 may be stopped. Broker 4 is the bystander:
-// it shares no partition with broker 1. Before a SAFE verdict, coordsvc checks the cluster a second time. The given
-// function sets the response delays for that second check.
+// newClusterWithBystander returns a cluster for testing ok-to-stop on broker 1. Broker 4 is the bystander: it shares no
+// partition with broker 1. coordsvc checks the cluster twice before it gives a SAFE verdict. The delay function says how
+// long to hold back each response during the second check.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
