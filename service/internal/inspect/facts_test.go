@@ -258,10 +258,10 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// If coordsvc may not read broker configs, it learns each broker's default min.insync.replicas from the
-// config of a topic that inherits it. In a ZooKeeper cluster, requests for topic configs can block broker
-// threads, so coordsvc sends them one at a time. Here there are 30 slow brokers, so time runs out. coordsvc
-// must report that it could not check the default.
+// If coordsvc isn't allowed to read broker configs, it learns each broker's default min.insync.replicas from
+// the config of a topic that inherits it. In a ZooKeeper cluster, requests for topic configs can block
+// broker threads, so coordsvc sends them one at a time. Here there are 30 slow brokers, so time runs out.
+// coordsvc must report that it could not check the default.
 func TestTimeoutWhileReadingMinISRIsReported(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		// In this case, Kafka lets coordsvc read broker configs. coordsvc asks all 30 brokers in parallel, and gets each one's

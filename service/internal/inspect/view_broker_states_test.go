@@ -43,9 +43,9 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// The pool may briefly drop a broker while the controller quorum is down. A request then fails without being sent, so the
-// broker's state is BrokerNotChecked. [Inspector.VisitMissing] must dial the broker, even if it is back in the pool by
-// then. A refused connection must change the state to BrokerDown, and an accepted one must change nothing.
+// While the controller quorum is down, the pool may briefly remove a broker from its list. A request to that broker then
+// fails unsent, which leaves its state at BrokerNotChecked. [Inspector.VisitMissing] must dial it, even if the pool lists
+// it again by then. If the dial is refused, the state must become BrokerDown. If it succeeds, the state must not change.
 func TestBrokerInAnUnknownStateIsMarkedDownIfItRefusesConnections(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 // Suppose that two requests to broker 2 time out. If broker 2 answered Metadata in between, the network works, so askTwice
 // must blame the broker by returning errUnanswered. Otherwise it must not, because the network may be at fault.
-func TestBrokerIsBlamedForTwoTimeoutsOnlyIfItAnswersAnotherRequestInBetween(t *testing.T) {
+func TestTimeoutsAreBlamedOnTheBrokerOnlyIfTheNetworkIsKnownToWork(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
