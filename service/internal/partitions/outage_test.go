@@ -62,7 +62,7 @@ func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
 	}
 }
 
-func TestAdviceIsToCheckTheNetworkOnlyIfTheBrokerIsCutOffFromTheQuorum(t *testing.T) {
+func TestNetworkCheckIsSuggestedOnlyForABrokerCutOffFromTheQuorum(t *testing.T) {
 	e := &Evidence{Current: Nodes{1, 2}, Behind: Nodes{3}}
 
 	require.NotContains(t, e.CutOffClause([]int32{2}), "cut off")
