@@ -35,9 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// A memory error has the fields Need and Max. Need > Max means that a retry can't help, because the call exceeds the limit
-// all by itself. Here the limit is 80 bytes, and the call already holds 10. Need includes these 10 bytes only if no other
-// call holds memory. Otherwise Need is just the newly requested amount.
+// A call that is refused memory gets an error with the fields Need and Max. If Need > Max, a retry can't help, because the
+// call alone exceeds the limit. Here the limit is 80 bytes, and the call holds 10 and asks for more. If no other call
+// holds memory, Need is the sum of both amounts. Otherwise Need is only the amount that the call asked for.
 func TestMemoryLimitErrorTellsWhetherARetryCouldSucceed(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
