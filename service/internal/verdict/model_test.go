@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A model is a simplified cluster that serves as a reference for the verdicts, and shares no logic with the Judge. Each
-// set of nodes is a bit mask with one bit per node.
+// A model is a simplified cluster from which the tests compute the expected verdicts. It shares no logic with the Judge.
+// Each set of nodes is a bit mask with one bit per node.
 type model struct {
 	running, voters, current uint
 	capped                   bool

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// checkSummary checks the rules that every report's summary must follow. The headline is short and contains the cause.
-// There is an action unless the verdict is Safe, and the action starts with "Wait" only if waiting helps.
+// checkSummary checks the rules that every report's summary must follow. Its Headline is short and contains its Cause. Its
+// Action is empty exactly if the verdict is Safe, and starts with "Wait" only if waiting helps.
 func checkSummary(t *testing.T, r *Report) {
 	t.Helper()
 	s := r.Summary()

@@ -280,7 +280,7 @@ func TestOkToStopSaysNotSafeIfTheOffsetsTopicGainedPartitions(t *testing.T) {
 	})
 }
 
-func TestClusterIsUnhealthyWhenABrokerIsDownOrAReplicaOrVoterLags(t *testing.T) {
+func TestDownBrokersAndLaggingReplicasOrVotersMakeTheClusterUnhealthy(t *testing.T) {
 	const notWhole = "The cluster is not healthy: "
 	whole := func(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
 	checkReports(t, map[string]reportCase{
@@ -344,7 +344,7 @@ func TestCallerCannotUseWildcardsToGuessHiddenTopicNames(t *testing.T) {
 	require.Empty(t, ask("*").Ignored.Topics.Names)
 }
 
-func TestOkToStopWarnsAboutTheActiveControllerAnUnknownRackOrAnIgnoredBroker(t *testing.T) {
+func TestOkToStopWarnsAboutTheActiveControllerUncheckedRacksAndIgnoredBrokers(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
