@@ -42,7 +42,7 @@ func attack(address string, settings ...http2.Setting) (*attacker, error) {
 	return a, a.WriteSettings(settings...)
 }
 
-// open starts a FindCoordinators call on a new stream. The stream gets the id in a.stream, which then advances by 2,
+// open starts a FindCoordinators call on a new stream. It uses a.stream as the stream's id, and adds 2 to a.stream,
 // because an HTTP/2 client uses only odd ids.
 func (a *attacker) open(endHeaders bool, more ...hpack.HeaderField) error {
 	a.headers.Reset()

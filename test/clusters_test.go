@@ -72,8 +72,8 @@ func TestKafkaClustersOfDifferentVersionsAreServedByOneInstance(t *testing.T) {
 	}
 }
 
-// One cluster is down, and another never responds. While calls to these two are waiting, calls to a third cluster
-// succeed.
+// One cluster is down, and another never answers FindCoordinator. While calls to these two are waiting, calls to a third
+// cluster must succeed.
 func TestUnresponsiveClustersDoNotBlockAHealthyCluster(t *testing.T) {
 	t.Parallel()
 	slow := kafkatest.NewStub(t, kafkatest.StubConfig{})

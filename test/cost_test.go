@@ -174,7 +174,7 @@ func TestCostReportPrintsTheCPUTimePerRejectedCall(t *testing.T) {
 	}
 }
 
-// cost spreads the calls over concurrent callers, and returns the CPU time that the process used for all of them.
+// cost spreads the calls to ask over concurrent callers, and returns the CPU time that p used for all of them.
 func (p *process) cost(t *testing.T, callers, calls int, ask func() error) time.Duration {
 	t.Helper()
 	require.NoError(t, ask())

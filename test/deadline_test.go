@@ -28,9 +28,9 @@ func TestPartialResultsArriveBeforeTheGRPCDeadline(t *testing.T) {
 	service := serve(t, []string{stub.Addr()})
 	service.ready(t)
 	client := service.client(t)
-	// inTime calls ask with a one-second deadline, and retries if the deadline is exceeded. The service keeps working until
-	// 100 ms before the deadline, so on a busy machine its response can arrive too late. The exact timing is checked in
-	// package service, by TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline.
+	// inTime calls ask with a one-second deadline, and retries if the deadline is exceeded. The service keeps retrying a
+	// lookup until 100 ms before the deadline, so on a busy machine its response can arrive too late. The exact timing is
+	// checked in package service, by TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline.
 	inTime := func(ask func(context.Context) error) error {
 		var err error
 		for range 20 {

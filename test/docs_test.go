@@ -49,7 +49,7 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
-		// The test has already started a service, so only check the settings.
+		// The test has already started a service. Run "coordsvc config" instead, which only checks and prints the settings.
 		"coordsvc serve", "coordsvc config",
 		"coordsvc healthcheck", "COORDSVC_ADMIN_ADDRESS="+p.addresses["admin"]+" coordsvc healthcheck",
 		// Don't let a command wait for the cluster.
@@ -103,8 +103,8 @@ func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 		cmd := command("config", "--config", "coordsvc.yaml")
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
-		// This example's keytab doesn't exist here, so the command may fail. Check only that the output names the keytab's
-		// path. The Kerberos tests use real keytabs.
+		// If the example uses a keytab, that file doesn't exist here, so the command may fail. Check only that the output
+		// names the keytab's path. The Kerberos tests use real keytabs.
 		if strings.Contains(example[1], "keytab-file") {
 			require.Contains(t, string(out), "/run/secrets/coordsvc.keytab")
 			continue

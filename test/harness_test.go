@@ -239,8 +239,8 @@ type asker struct {
 	ask  func(t testing.TB, q question) []row
 }
 
-// askers returns one asker for each interface. The gRPC and REST askers call the service p. The command-line asker
-// connects directly to Kafka, using bootstrap and flags.
+// askers returns three ways to look up keys: over gRPC, over REST, and on the command line. The first two call the service
+// p. The command connects directly to Kafka, using bootstrap and flags.
 func askers(t testing.TB, p *process, bootstrap []string, flags ...string) []asker {
 	t.Helper()
 	client := p.client(t)

@@ -77,9 +77,9 @@ func TestKafkaOkToStopSaysNotSafeIfInternalTopicsHaveOneReplica(t *testing.T) {
 	}
 }
 
-// keysAreInTheirPartitions checks that the partitions in hashes.tsv match those that real Kafka chooses. For each key,
-// "explain" must report the file's partition with the finding SERVING. coordsvc reports SERVING only if Kafka names that
-// partition's leader as the key's coordinator.
+// keysAreInTheirPartitions checks that real Kafka assigns each key in hashes.tsv to the partition listed there. "explain"
+// must report that partition and the result SERVING. coordsvc reports SERVING only if Kafka names that partition's leader
+// as the key's coordinator.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)

@@ -107,7 +107,7 @@ func (k kerberized) flagsAt(addr string, more ...string) []string {
 	return with([]string{"--kafka-brokers", addr, "--kafka-sasl-mechanism", "GSSAPI", "--kafka-sasl-kerberos-config-file", k.kdc.Config}, more...)
 }
 
-// lookup returns the exit code and all output of coordsvc lookup.
+// lookup runs "coordsvc lookup orders", and returns its exit code and its combined stdout and stderr.
 func (kerberized) lookup(env []string, flags ...string) (code int, out string) {
 	cmd := command(with([]string{"lookup", "orders", "--timeout", "30s"}, flags...)...)
 	cmd.Env = append(cmd.Env, env...)

@@ -85,8 +85,8 @@ func withAddresses(t *testing.T, script, coordsvc, broker string) string {
 func devTCP(addr string) string { return strings.Replace(addr, ":", "/", 1) }
 
 // replaceInScript replaces a text, such as an example address, in a script from the documentation. It fails the test if
-// the text is missing. Otherwise an edit to the documentation could leave an example address in the script, and the test
-// would connect to it.
+// the text is missing. Without that check, an edit to the documentation could leave an example address in the script, and
+// the test would connect to it.
 func replaceInScript(t *testing.T, script, text, replacement string) string {
 	t.Helper()
 	require.Contains(t, script, text)

@@ -28,8 +28,8 @@ func TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory(t *testing.T) {
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
 }
 
-// listAndExplain reads all groups of a cluster, and then lets many callers list and explain them at the same time. It
-// returns the peak memory of the service, in bytes.
+// listAndExplain reads all groups of a cluster. Then many callers list the groups at the same time. After that, many
+// callers ask the service to explain a tenth of the groups. It returns the peak memory of the service, in bytes.
 func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
 	var listed atomic.Int64 // counts the groups in all ListGroups responses
 	layout := democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {

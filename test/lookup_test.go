@@ -68,7 +68,7 @@ var oddKeys = []string{
 	"coordinators:find", "2147483646", "a,b", "é́", "polygenelubricants",
 }
 
-// oddShareKeys are valid share partition keys that tools tend to mishandle.
+// oddShareKeys are valid but unusual keys of type SHARE, such as one with an emoji. Tools tend to mishandle them.
 var oddShareKeys = []string{
 	"a/b:nT3i4OXyR0mr0my1RZx9pQ:0", "😀:nT3i4OXyR0mr0my1RZx9pQ:2147483647", "100%:___________________8_A:7",
 	strings.Repeat("x", 249) + ":nT3i4OXyR0mr0my1RZx9pQ:1",
@@ -203,8 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// If the lookups succeeded, wait until the internal topic is ready, because they may have just made Kafka create it.
-		// Below, e.want asks the first broker for the expected coordinators, and that broker may not know the new topic yet.
+		// If this Kafka version can find coordinators for the key type, the lookups may have just made it create the internal
+		// topic. Wait until that topic is ready, because e.want asks the first broker, which may not know the new topic yet.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

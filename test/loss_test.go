@@ -72,7 +72,8 @@ func (o *oracle) watch(ctx context.Context) {
 	}
 }
 
-// record adds a broker's FindCoordinator response to the history of each key's coordinators.
+// record takes the coordinators that the broker at addr has reported. If a key's coordinator has changed, it adds the new
+// one to that key's history.
 func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -116,7 +117,7 @@ func (o *oracle) setLive(brokers ...*kafkatest.Broker) {
 	}
 }
 
-// coordinates returns how many of the keys in o.keys currently have the given broker as their coordinator.
+// coordinates counts the oracle's keys whose current coordinator is the given broker.
 func (o *oracle) coordinates(node int32) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -150,7 +151,7 @@ type unconfirmedResult struct {
 	asked, answered time.Time
 }
 
-// A slowCall records a call that took longer than the threshold "slow".
+// A slowCall records the start time and the duration of a call that took longer than the constant [slow].
 type slowCall struct {
 	asked time.Time
 	took  time.Duration
@@ -289,9 +290,9 @@ func (l *lossTest) ask(ctx context.Context, caller int) {
 	l.witnesses.take(l.oracle, caller, begin, resp, err)
 }
 
-// lose calls away to take a broker down, and waits until the broker's keys have moved to other brokers. It then calls
-// check to verify the effect on the callers, and back to restore the broker. Finally, it waits until coordsvc uses the
-// broker again, and the broker is in sync. If away already restarts the broker, back may be nil.
+// lose takes broker b down by calling away(b), and waits until its keys have moved to other brokers. It then runs the
+// check function to verify the effect on the callers, and restores the broker by calling back(b). Finally, it waits until
+// the broker is in sync and coordsvc uses it again. If away(b) already restarts the broker, back may be nil.
 func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)

@@ -25,7 +25,7 @@ type step struct {
 var (
 	stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
 	toolError  = regexp.MustCompile(`Error\b|Exception`)
-	// sharedSteps matches a step that starts with a link to the steps under another heading.
+	// sharedSteps matches a step that starts with a link to another heading, in order to reuse the steps listed there.
 	sharedSteps = regexp.MustCompile(`^\[[^\]]+\]\(#([a-z-]+)\)`)
 )
 

@@ -41,9 +41,9 @@ func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	// Put the service under memory pressure by making it hold ten copies of the brokers' group lists. Load ten console
-	// pages, each of which keeps waiting for the hung broker 3. Start them one by one, because pages that start together
-	// would share one copy.
+	// Put the service under memory pressure by opening ten console pages. Each page holds a copy of the
+	// brokers' group lists while it waits for the hung broker 3. Open the pages one by one, because pages that
+	// start together would share one copy.
 	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)

@@ -16,7 +16,7 @@ import (
 )
 
 // standIns defines shell functions that replace the programs in the documented restart scripts. The functions print each
-// restart, and use a directory named "lock" as the lock. Restarting the broker whose id is in $FAILS fails.
+// restart, and simulate the scripts' lock with a directory named "lock". A restart fails if the broker's id equals $FAILS.
 const standIns = `
 restart() { echo "restarted $1"; [ "$1" != "$FAILS" ]; }
 coordsvc() { command "$PROGRAM" "$@" --stable-for 0s; }

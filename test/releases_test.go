@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A release describes how to test one Kafka version, and which lookup results to expect from it.
+// A release is one Kafka version under test, with its test settings and the lookup results to expect from it.
 type release struct {
 	version string
 	// highest is the FindCoordinator version that coordsvc uses with this Kafka version.
@@ -105,7 +105,7 @@ func (r *release) flags() []string {
 	return []string{"--kafka-dial-timeout", r.dialTimeout.String()}
 }
 
-// A releaseRow is one row of the table in docs/protocol.md.
+// A releaseRow is one row of the table of Kafka versions in docs/protocol.md.
 type releaseRow struct {
 	version, highest          string
 	group, transaction, share string

@@ -67,7 +67,7 @@ func (p *producer) start() {
 	})
 }
 
-// An offsetStore says how a consumer stores its offset: in Kafka, with or without a leader epoch, or outside Kafka.
+// An offsetStore says how a consumer stores its offset: in Kafka (with or without a leader epoch) or outside Kafka.
 type offsetStore int
 
 const (

@@ -42,8 +42,8 @@ func (in *incident) addStoppedGroups() {
 	}
 }
 
-// survivingGroup returns a group id that doesn't hash to the first partition of __consumer_offsets, which the test
-// damages.
+// survivingGroup returns a group id that doesn't hash to partition 0 of __consumer_offsets, because the test
+// damages that partition.
 func (in *incident) survivingGroup(prefix string) string {
 	for n := 0; ; n++ {
 		id := prefix + strconv.Itoa(n)
@@ -53,7 +53,8 @@ func (in *incident) survivingGroup(prefix string) string {
 	}
 }
 
-// startAndStopStreams lets a member join the streams group and leave it.
+// startAndStopStreams simulates a Kafka Streams application that starts and stops: a member joins the streams group and
+// then leaves it.
 func (in *incident) startAndStopStreams() {
 	leave := kmsg.NewStreamsGroupHeartbeatRequest()
 	leave.Group = in.stopped.streams
@@ -90,8 +91,8 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 }
 
 // advanceStoppedGroups moves the offsets of the streams group and the share group forward, so that the repair must rewind
-// them. The repair truncates "orders" to the end of an out-of-date replica's log. The test knows only that this end is at
-// most truncationOffset, so it gives both groups an offset beyond truncationOffset.
+// them. The repair makes an out-of-date replica the leader of "orders", which truncates the log. truncationOffset is only
+// an upper bound for the log's new end offset, so both groups get an offset beyond it.
 func (in *incident) advanceStoppedGroups(truncationOffset int64) {
 	if in.stopped == nil {
 		return

@@ -85,7 +85,7 @@ func replaceBroker(t *testing.T, version string) *incident {
 func replaceDisk(t *testing.T, version string) *incident {
 	twoDisks := func(b *kafkatest.Broker, properties map[string]string) {
 		properties["log.dirs"] += "," + filepath.Join(filepath.Dir(b.Log()), secondDisk)
-		// The broker notices the failed disk when it writes a checkpoint.
+		// Write checkpoints often, because the broker notices the failed disk when it writes one.
 		properties["replica.high.watermark.checkpoint.interval.ms"] = "500"
 	}
 	in := newIncident(t, kafkatest.Options{Version: version, Edit: twoDisks})
@@ -132,7 +132,8 @@ func saveAndRestoreOffsets(t *testing.T, version string) *incident {
 	return in
 }
 
-// An incident is a cluster of three brokers with its clients, and the terminal of the operator who repairs it.
+// An incident is the fixture of a repair test. It holds a three-broker cluster that the test damages, the cluster's
+// clients, and the terminal in which the operator runs the repair.
 type incident struct {
 	operator
 
@@ -248,7 +249,7 @@ func (in *incident) partition(topic string) kmsg.MetadataResponseTopicPartition 
 	return topics[i].Partitions[first]
 }
 
-// lostPath returns the path of a file on the host of the lost broker.
+// lostPath returns the path of a file in the directory where broker lostBrokerID keeps its files.
 func (in *incident) lostPath(name string) string {
 	return filepath.Join(filepath.Dir(in.cluster.Broker(lostBrokerID).Log()), name)
 }
@@ -284,7 +285,7 @@ func (in *incident) takePartitionsOffline(damage func()) {
 
 	damage()
 	require.NoError(in.t, in.cluster.Broker(staleBrokerID).Restart(in.t.Context()))
-	// "scratch" has no replica left. The partitions of the other two topics have only an outdated replica.
+	// "scratch" has no replica left. In the other two topics, partition 0 has only an outdated replica.
 	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
 		in.eventually(topic+" to go offline", func() bool { return in.partition(topic).Leader < 0 })
 	}
@@ -298,7 +299,8 @@ func (in *incident) loseBroker() {
 	require.NoError(in.t, os.RemoveAll(in.lostPath(firstDisk)))
 }
 
-// failSecondDisk simulates a disk failure, by replacing the lost broker's second log directory with a regular file.
+// failSecondDisk simulates a disk failure on broker lostBrokerID, by replacing its second log directory with
+// a regular file.
 func (in *incident) failSecondDisk() {
 	disk := in.lostPath(secondDisk)
 	require.NoError(in.t, os.Rename(disk, disk+".dead"))

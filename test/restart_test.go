@@ -114,7 +114,7 @@ func TestRestarts(t *testing.T) {
 	require.Greater(t, answered[1].Load(), int64(20*restarts))
 }
 
-// restFollower sends calls to the instances that are ready, in turn.
+// restFollower is a REST client that tracks which coordsvc instances are ready, and sends calls to them in turn.
 type restFollower struct {
 	addresses []string
 	ready     []atomic.Bool

@@ -63,8 +63,8 @@ func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordina
 	}
 }
 
-// checkVersion checks which FindCoordinator version a broker used for a lookup. A broker must use the old version until
-// its upgrade begins, and the new version once it is upgraded. In between, either is fine. The arguments `before` and
+// checkVersion checks which FindCoordinator version coordsvc used for a lookup on a broker. It must be u.old until that
+// broker's upgrade begins, and u.new once the broker is upgraded. In between, either is fine. The arguments `before` and
 // `after` give the broker's stage, such as [inUpgrade], at the start and end of the lookup.
 func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, before, after int32) {
 	addr, v := r.GetAnsweredBy(), r.GetApiVersion()

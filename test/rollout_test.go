@@ -174,7 +174,7 @@ type rollingCluster struct {
 	history []endpoints
 }
 
-// endpoints records which Pods were behind the Services, starting at a given time.
+// endpoints is the set of Pods that were behind the Services from the time "since" until the next change.
 type endpoints struct {
 	since time.Time
 	pods  []*process
@@ -241,8 +241,7 @@ func (c *rollingCluster) delete(t *testing.T, p *process) {
 	})
 }
 
-// pick returns a dial function that acts like a Kubernetes Service: it connects each new connection to a random ready
-// Pod.
+// pick returns a dial function that acts like a Kubernetes Service: each new connection goes to a random ready Pod.
 func (c *rollingCluster) pick(protocol string) func(ctx context.Context, address string) (net.Conn, error) {
 	return func(ctx context.Context, _ string) (net.Conn, error) {
 		c.mu.Lock()

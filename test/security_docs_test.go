@@ -62,7 +62,7 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	}
 }
 
-func TestStartScriptInSecurityDocsExitsIfServeFails(t *testing.T) {
+func TestStartScriptInSecurityDocsExitsIfTheServerFailsToStart(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash")
 	start := regexp.MustCompile(`(?s)start\(\) \{.*?\n\}\n`).FindString(blockWith(t, "../docs/security.md", "start()"))

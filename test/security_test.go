@@ -207,8 +207,7 @@ func token(life time.Duration) []byte {
 		part(map[string]any{"sub": "svc", "iat": now, "exp": now + life.Seconds()}) + ".\n")
 }
 
-// lookupOn runs coordsvc lookup on a listener, and returns its exit code and what it
-// printed.
+// lookupOn runs "coordsvc lookup" against the named Kafka listener, and returns its exit code, stdout and stderr.
 func (s *securedCluster) lookupOn(t *testing.T, listener string, flags ...string) (code int, out, stderr string) {
 	t.Helper()
 	args := append([]string{"lookup", "--kafka-brokers", strings.Join(s.BootstrapOf(listener), ","), "--log-level", "debug", "--timeout", "5s"}, flags...)

@@ -108,7 +108,7 @@ func TestServeShutsDownCleanlyEvenIfItsLogPipeIsClosed(t *testing.T) {
 
 // A command that prints results must die of SIGPIPE when its reader has exited, as other Unix tools do when piped to "head
 // -1". This doesn't apply to coordsvc serve.
-func TestCommandDiesOfSIGPIPEIfTheReaderOfItsResultsHasExited(t *testing.T) {
+func TestCommandIsKilledBySIGPIPEWhenStdoutIsABrokenPipe(t *testing.T) {
 	reader, writer, err := os.Pipe()
 	require.NoError(t, err)
 	defer writer.Close()

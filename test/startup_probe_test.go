@@ -26,7 +26,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// These texts appear in the responses that the probe receives.
+// The tests search coordsvc's JSON responses to the startup probe for these strings, to tell what each response reported.
 const (
 	saysHealthy = `"whole":true`
 	saysLagging = `"REPLICAS_LAGGING"`
@@ -173,7 +173,7 @@ func TestStartupProbeIsNotFooledByTextThatLooksLikeSuccess(t *testing.T) {
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestJSONFieldNameThatTheStartupProbeSearchesForIsUniqueInTheResponse(t *testing.T) {
+func TestOnlyOneResponseFieldCanMatchTheStartupProbe(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {

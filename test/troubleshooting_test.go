@@ -58,9 +58,9 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// A reader who follows a link in one of coordsvc's messages lands in the middle of docs/repairs.md, and misses the section
-// "Before you begin". So each linked section must have a "Conditions" paragraph that links back to "Before you begin".
-func TestSectionsOfTheRepairGuideLinkToBeforeYouBegin(t *testing.T) {
+// A link in a coordsvc message leads to the middle of docs/repairs.md, so the reader misses "Before you begin". A linked
+// section must therefore have a "Conditions" paragraph that links back to "Before you begin".
+func TestRepairInstructionsLinkToTheBeforeYouBeginSection(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

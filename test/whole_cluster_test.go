@@ -28,7 +28,7 @@ const (
 // The test checks that a rolling restart guarded by ok-to-stop breaks no writes, and that ok-to-stop gives the right
 // verdict for topics that are, for example, lagging or being reassigned. The Kafka 2.7 cluster has an authorizer, with
 // coordsvc as a super user.
-func TestKafkaNoWriteFailsInARollingRestartGuardedByOkToStop(t *testing.T) {
+func TestKafkaWritesSucceedDuringARollingRestartGuardedByOkToStop(t *testing.T) {
 	t.Parallel()
 	for version, properties := range map[string]map[string]string{
 		"2.7.2": {"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"},

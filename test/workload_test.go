@@ -76,8 +76,8 @@ func (w *workload) write(topic string, kilobytes int) {
 	}
 }
 
-// run starts writing a record and committing an offset ten times a second, in the background. This continues until the
-// test calls stop, or a write gets NOT_ENOUGH_REPLICAS.
+// run starts a goroutine that, every 100 ms, writes one record and commits an offset. This continues until the test calls
+// stop, or a write gets NOT_ENOUGH_REPLICAS.
 func (w *workload) run() (stop func()) {
 	ctx, cancel := context.WithCancel(w.refused)
 	var running sync.WaitGroup
