@@ -35,7 +35,8 @@ type tab struct {
 
 func newTab(t *testing.T) *tab { return newTabAt(t, consoletest.Start(t)) }
 
-// newTabAt opens a tab that reaches the site's console through a proxy. The proxy adds a path prefix, as an Ingress may.
+// newTabAt opens a browser tab on the web console that site serves. Like some Ingresses, a proxy in between serves the
+// console under a path prefix.
 func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
