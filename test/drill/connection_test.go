@@ -16,7 +16,7 @@ const (
 	terminal
 )
 
-// bootstrap returns all brokers, in the order that the seed has chosen.
+// bootstrap returns all brokers, in the random order that was drawn for this run.
 func (r *run) bootstrap() (list []*kafkatest.Broker) {
 	for _, role := range r.order {
 		list = append(list, r.broker(role))
@@ -95,8 +95,8 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	for _, b := range r.proxied() {
 		target := r.listenerOf(b)
 
-		// Traffic flows from coordsvc to a relay of r.network, then to the proxy, and then to the broker. TLS runs between
-		// coordsvc and the proxy, so a slow relay also delays the TLS handshake.
+		// Traffic flows from coordsvc through a TCP relay in r.network, then through the Kafka proxy r.proxies[by], to the
+		// broker. TLS runs between coordsvc and the proxy, so a slow relay also delays the TLS handshake.
 		relays = append(relays, target+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, r.proxies[by].via(target)))
 	}
 	return append(flags, "--kafka-address-map", strings.Join(relays, ","))

@@ -72,7 +72,8 @@ func (r *round) compareDiagnosis(b diagnosis) {
 	}
 }
 
-// compareStarting checks that an answer doesn't lead an operator to interrupt or replace a broker that is starting.
+// compareStarting checks coordsvc's advice about a broker that is already starting. The advice must not say to replace the
+// broker, or to start it without a warning that it may already be running.
 func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	if slices.ContainsFunc(brokersIn(lostClause, b.lastResort), r.isKnownToBeStarting) {
 		r.disagree(b.question+" advises replacing a starting broker", "%q, but the broker is loading its logs", b.lastResort)
@@ -91,12 +92,13 @@ func (r *round) looksDown(id int32, by caller) bool {
 // addressIsHidden reports whether coordsvc has no way to learn the address of a broker that Kafka has dropped from
 // Metadata.
 func (r *round) addressIsHidden(id int32, by caller) bool {
-	// Before Kafka 4, the other brokers don't report the address of a dropped broker. The long-running service remembers the
-	// address, but a new CLI process knows only its bootstrap broker.
+	// Before Kafka 4, no broker reports the address of a broker that is missing from Metadata. The long-running service
+	// remembers the address, but a new CLI process knows it only if it is the bootstrap address.
 	return by == terminal && !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
 }
 
-// whyNotDown returns why it is wrong to report the broker as down, or "" if coordsvc may report that.
+// whyNotDown returns "" if coordsvc is allowed to report the broker as down. Otherwise it returns the reason why such a
+// report would be wrong, such as "is running".
 func (r *round) whyNotDown(id int32) string {
 	switch {
 	case r.down[id]:
@@ -124,7 +126,7 @@ func (r *round) compareDownBrokers() {
 	}
 }
 
-// requireAllDown checks that text reports every broker whose process has exited as down.
+// requireAllDown checks that if a broker's process has exited, text says that the broker is down.
 func (r *round) requireAllDown(question, text string) {
 	named := brokersIn(downClause, text)
 	for id := range r.down {

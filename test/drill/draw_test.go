@@ -102,9 +102,9 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// The fault may lose or delay the responses of one of these APIs. The drill expects coordsvc to recover as soon as the
-	// fault ends. So don't add an API whose requests can block a broker's handler thread: after one lost response, coordsvc
-	// stops using that API for a while.
+	// The fault may lose or delay the responses of one of these APIs. Don't add an API whose requests can block a broker's
+	// handler thread. After one lost response, coordsvc stops using such an API for a while, but the drill expects coordsvc
+	// to recover as soon as the fault ends.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -123,8 +123,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 }
 
 // inSecondHalf lets a scenario choose between two variants, such as with and without TLS. It is false for seeds 0 to 29,
-// true for seeds 30 to 59, and keeps alternating like that. For example, seeds 5 and 35 get the same scenario, but only
-// seed 35 uses TLS.
+// true for seeds 30 to 59, and keeps alternating like that. For example, seeds 5 and 35 both test stuck request handlers,
+// but only seed 35 uses TLS.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or

@@ -40,8 +40,8 @@ var fixedSeeds = []uint64{
 	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
 }
 
-// TestKafkaDrill injects faults into real Kafka clusters, and checks that coordsvc's answers match what an ordinary Kafka
-// client can do. The package comment has the details.
+// TestKafkaDrill injects faults into real Kafka clusters. It uses an ordinary Kafka client to find out what still works,
+// and checks that coordsvc's answers agree. The package comment has the details.
 func TestKafkaDrill(t *testing.T) {
 	kafkatest.RequireReal(t)
 	require.Positive(t, *repeats, "-repeats")

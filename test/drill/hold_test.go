@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A hold pauses a call to coordsvc after it has read the ISRs, so that the drill can change an ISR during the call.
-// ok-to-stop and is-whole send ListGroups at that point, so the hold makes a proxy delay one broker's ListGroups
-// responses. The zero value delays nothing.
+// A hold pauses an ok-to-stop or is-whole call midway, so that the drill can change an ISR during the call. Both calls
+// read the ISRs and then send ListGroups, so the hold makes a proxy delay one broker's ListGroups responses. The zero
+// value delays nothing.
 type hold struct {
 	mu           sync.Mutex
 	target       string

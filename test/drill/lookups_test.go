@@ -49,8 +49,8 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
 
-	// A key's coordinator should be the leader of the key's partition, as found by the drill. But if the quorum is lost and
-	// a broker is cut off, nobody can tell which broker has the newest Metadata, so accept a different coordinator.
+	// A key's coordinator should be the broker that the drill found to be leading the key's partition. But if the quorum is
+	// lost while a broker is isolated, nobody can tell which broker has the newest Metadata, so accept a different one.
 	undecidable := r.quorumIsLost() && len(r.cutOff()) > 0
 	for i, result := range answer.Results {
 		about := question + ", " + result.Key

@@ -23,7 +23,8 @@ const (
 	fromCoordsvc
 )
 
-// A route describes the two ends of a connection by their node ids. ZooKeeper and coordsvc have the id 0.
+// A route describes a connection: its kind of traffic, and the node ids of its two ends. An id is 0 for ZooKeeper, for
+// coordsvc, and for a node that is not known yet.
 type route struct {
 	traffic  traffic
 	from     int32
@@ -62,7 +63,7 @@ func newNetwork(t *testing.T) *network {
 	return &network{t: t, relays: map[relay]net.Listener{}, links: map[*link]bool{}}
 }
 
-// via returns the address of a relay to target. The same arguments give the same address.
+// via returns the address of a local TCP relay that forwards to target. It starts one relay per route and target.
 func (n *network) via(r route, target string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -56,8 +56,8 @@ func (c *cluster) observeFetches(id int32) string {
 }
 
 // awaitNoFetches waits until the stopped broker's last metadata fetch from the controller quorum is a few seconds old.
-// Until then, the broker looks like a starting one, which fetches metadata but doesn't serve clients yet. There is no wait
-// unless the broker is a voter in a working KRaft quorum.
+// Until then, coordsvc may take it for a starting broker, which fetches metadata but doesn't serve clients yet. It waits
+// only if the broker is a voter in a working KRaft quorum.
 func (r *run) awaitNoFetches(id int32) error {
 	const silence = 3 * time.Second // longer than controller.quorum.fetch.timeout.ms
 	if r.usesZooKeeper() || r.quorumIsLost() {

@@ -15,7 +15,8 @@ import (
 const (
 	// responseDelay is how long [proxy.disrupt] delays a response. It is longer than the default timeout of a call.
 	responseDelay = 6 * time.Second
-	// cutAfter is how long a request waits before the proxy cuts its connection, as a load balancer with a timeout does.
+	// cutAfter is how long the proxy withholds a response before it cuts the connection, to imitate a load
+	// balancer's timeout.
 	cutAfter = 500 * time.Millisecond
 )
 
@@ -37,7 +38,7 @@ type proxy struct {
 	disrupted int
 }
 
-// via returns the address at which the proxy forwards to target.
+// via returns the proxy's local address for target. Connections to that address are forwarded to target.
 func (p *proxy) via(target string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,7 +77,8 @@ func (p *proxy) close() {
 	}
 }
 
-// disrupt makes the proxy drop or delay the next count responses of an API, or close the connection instead.
+// disrupt makes the proxy drop or delay the next responses of an API, or close the connection instead. The parameter how
+// selects the fault, and count is the number of responses.
 func (p *proxy) disrupt(how kind, api kmsg.Key, count int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

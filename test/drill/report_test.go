@@ -52,7 +52,7 @@ func (r *result) outcome() string {
 	}
 }
 
-// A report prints the result of each scenario of the drill (see [state]), and keeps counts for the summary.
+// A report prints the result of each drill scenario (a [state]), and keeps counts for the summary.
 type report struct {
 	mu     sync.Mutex
 	counts map[string]int

@@ -22,8 +22,8 @@ const (
 	requestTimeout = 2 * time.Second
 )
 
-// send sends one request to a broker, without a retry. It uses a new connection, because a
-// request that waits would delay the next requests on its connection.
+// send sends one request to a broker, without a retry. Each call opens its own connection, because on a shared one a slow
+// response would delay the responses to other calls.
 func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, options ...kgo.Opt) (Response, error) {
 	var none Response
 	versions := kversion.V2_8_0() // newer API versions identify topics by id instead of by name

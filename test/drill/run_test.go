@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// recoveryTimeout is how long coordsvc may take to report a healthy cluster again after the faults are repaired.
+// recoveryTimeout is how long the drill waits for the expected answers from coordsvc, such as "healthy" after a repair.
 const recoveryTimeout = 2 * time.Minute
 
 // A run is one execution of a drill scenario. The embedded [state] describes the scenario, and the run
@@ -84,9 +84,9 @@ func play(s state, c *cluster, p *program, result *result) error {
 	return r.deleteTopics()
 }
 
-// playOutage injects the faults into Kafka and checks coordsvc's answers. Next, it picks a running broker that ok-to-stop
-// called SAFE, if there is one. It stops that broker to test the answer. Finally, it follows coordsvc's advice and repairs
-// the cluster.
+// playOutage injects the faults into Kafka and checks coordsvc's answers. If ok-to-stop answered SAFE for
+// any running brokers, playOutage then stops one of them to test that answer. Finally, it follows coordsvc's
+// advice and repairs the cluster.
 func (r *run) playOutage() error {
 	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {

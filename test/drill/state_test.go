@@ -123,7 +123,7 @@ type state struct {
 
 func (s state) usesZooKeeper() bool { return s.release == zooKeeperRelease }
 
-// hasDedicatedController reports whether the state needs a cluster in which no broker is a controller.
+// hasDedicatedController reports whether the scenario s needs a cluster in which no broker is a controller.
 func (s state) hasDedicatedController() bool { return s.has(killController) }
 
 func (s state) has(wanted ...kind) bool {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// compareCalls checks coordsvc's answers against the history of the watched partition's ISR. Once the leader has been the
-// only in-sync replica for longer than finishTime, a SAFE or "healthy" answer is recorded as wrong.
+// compareCalls checks coordsvc's answers against the history of the watched partition's ISR. It records a SAFE or
+// "healthy" answer as wrong if the leader had been the only in-sync replica for longer than the grace period finishTime.
 func (f *transientFault) compareCalls() {
 	polls := f.compareWithISR("polled", f.polls.calls())
 	held := f.compareWithISR("held", f.heldCallPoller.calls())
@@ -47,10 +47,10 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether this repetition of the fault really tested coordsvc. The drill delays some
-// calls on purpose, so that they end at a time when SAFE would be wrong (see
-// [isrHistory.forbidsGoodAnswer]). If that failed, for example because the follower had already caught up,
-// isConclusive returns false and notes the bad timing in the drill's report.
+// isConclusive reports whether this repetition of the fault really tested coordsvc. The drill delays some calls on
+// purpose, so that they end at a time when SAFE would be wrong (see [isrHistory.forbidsGoodAnswer]). If a [gate] has no
+// delayed call that ended at such a time, for example because the follower had already caught up, isConclusive returns
+// false and notes the bad timing in the drill's report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.heldCallPoller.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

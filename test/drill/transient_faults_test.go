@@ -54,8 +54,8 @@ func (f *transientFault) writeWithoutFollower() error {
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 
 	// A follower may rejoin the ISR once its log reaches the high watermark. Kafka 2.8 doesn't advance the watermark when
-	// the ISR shrinks, so the follower's log still reaches it. But the drill needs the follower to stay out of sync. One
-	// more acks=all write moves the watermark past the end of the follower's log.
+	// the ISR shrinks, so the follower could rejoin at once. But the drill needs the follower to stay out of sync. One more
+	// acks=all write moves the watermark past the end of the follower's log.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

@@ -112,8 +112,8 @@ func (r *run) repeatTransient(second *run) error {
 	return nil
 }
 
-// play injects the fault once and repairs it, and polls coordsvc throughout. coordsvc must answer SAFE or "healthy" both
-// before the fault and after the repair.
+// play injects the fault once and then repairs it, while polling coordsvc. Both before the fault and after the repair,
+// ok-to-stop must answer SAFE and is-whole must answer "healthy".
 func (f *transientFault) play() error {
 	if err := f.slowCatchUp(f.follower, f.watch.partition); err != nil {
 		return err

@@ -124,8 +124,8 @@ func (r *run) askOneByOne(found survey) *round {
 	return round
 }
 
-// healProxies stops disrupting responses. It returns an error if no response to the service was disrupted, because the
-// fault then tested nothing.
+// healProxies makes the proxies stop disrupting Kafka's responses. It returns an error if they disrupted no response to
+// "coordsvc serve", because the fault then tested nothing.
 func (r *run) healProxies() error {
 	r.proxies[terminal].heal()
 	if r.proxies[service].heal() == 0 {

@@ -18,8 +18,8 @@ func (r *run) isCutOff(id int32) bool {
 // isStarting reports whether a broker is running, but still loading its logs.
 func (r *run) isStarting(id int32) bool { return r.starting[id] != nil }
 
-// isKnownToBeStarting reports whether a broker is starting, and coordsvc can detect it. coordsvc learns this from the
-// KRaft controller quorum, so it can't detect a starting broker in a ZooKeeper cluster.
+// isKnownToBeStarting reports whether a broker is starting in a cluster where coordsvc can detect that. coordsvc learns of
+// a starting broker from the KRaft controller quorum, so the result is always false in a ZooKeeper cluster.
 func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r.usesZooKeeper() }
 
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.

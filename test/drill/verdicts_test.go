@@ -186,7 +186,7 @@ func (r *round) noteHealth(question string, by caller, answer verdict) error {
 	return fmt.Errorf("%v", answer)
 }
 
-// compareWhole checks that the cluster really is healthy, after is-whole has said so.
+// compareWhole is called when is-whole has reported a healthy cluster. It checks that the cluster really is healthy.
 func (r *round) compareWhole() {
 	err := r.checkHealthy(r.found)
 	if err == nil && r.faulty {

@@ -88,8 +88,8 @@ func (s survey) working(topic string) (count int) {
 	return count
 }
 
-// failure returns an error if any write in s failed. It ignores partitions that had already failed in the survey `before`.
-// Pass nil if there is no earlier survey.
+// failure returns an error if the survey's test write to any partition failed. It ignores partitions whose write had also
+// failed in the earlier survey `before`, which may be nil.
 func (s survey) failure(before survey) error {
 	var failures []string
 	for p, a := range s {
