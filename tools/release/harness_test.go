@@ -149,7 +149,7 @@ func waitUntilReady(t *testing.T, root string, env []string, program string) {
 	require.NotEmpty(t, out)
 }
 
-// cloneCheckout clones src's commit into a directory with a different name, and makes the clone the working directory.
+// cloneCheckout clones src's commit into a directory whose name differs from src's, and changes into that directory.
 func cloneCheckout(t *testing.T, src *checkout) *checkout {
 	t.Helper()
 	changed, err := output(src.dir, "git", "status", "--porcelain")

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestImage builds only the container image, and checks its contents, that it runs, and that the build is reproducible.
+// TestImage builds only the container image. It checks that the image has the right contents, runs, and is reproducible.
 // The test of the full release, in release_test.go, checks the image too.
 func TestImage(t *testing.T) {
 	src, err := openCheckout()
@@ -48,7 +48,8 @@ func TestImage(t *testing.T) {
 	})
 }
 
-// requireImage checks the image's OCI archive and Docker archives in dist, and runs the image for this machine.
+// requireImage checks the container image in dist, both in the OCI archive and in the Docker archives. It then runs the
+// variant that matches this machine's architecture.
 func requireImage(t *testing.T, dist string, src *checkout, version string) {
 	t.Helper()
 	index := readLayout(t, filepath.Join(dist, "coordsvc-"+version+"-image.oci.tar"))

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The test tags a clone, and runs the two commands of .github/workflows/release.yml there: make release and the publish
-// script. It builds for only one platform.
+// The test clones this repository and adds a version tag. In the clone, it runs the two commands of
+// .github/workflows/release.yml: make release (for one platform only) and the publish script.
 func TestTaggedCommitIsBuiltAndPublished(t *testing.T) {
 	const version = "1.999.0-rc.1"
 	src, err := openCheckout()
