@@ -44,8 +44,8 @@ func newInstance(loaded *config.Loaded, build Build, network Network, monitor *m
 		return nil, withOrigin(err, loaded)
 	}
 	if isCommand := monitor == nil; isCommand && settings.Kafka.SASL.Mechanism == pool.MechanismGSSAPI {
-		// A Kerberos login takes several requests to the KDC, and a CLI command has no time for a second attempt. So the
-		// login may use three quarters of the command's timeout, which leaves the rest for the requests to Kafka.
+		// A Kerberos login can be slow, because it takes several requests to the KDC, and a CLI command has no time to retry
+		// it. So give the one attempt most of the command's timeout, and keep a quarter for the requests to Kafka.
 		sasl.Timeout = settings.Lookup.DefaultTimeout * 3 / 4
 	}
 	login := newLogin(secure, sasl)
