@@ -199,7 +199,8 @@ func (s *keySet) end() {
 	s.releaseWaiters()
 }
 
-// fetch finds the URL of the keys (OpenID Connect Discovery 1.0, section 4) and gets them.
+// fetch downloads the issuer's signing keys. It finds their URL in the issuer's discovery document (OpenID Connect
+// Discovery 1.0, section 4).
 func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 	ctx, cancel := dns.WithTimeout(ctx, s.times.timeout)
 	defer cancel()
