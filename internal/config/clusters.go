@@ -139,7 +139,8 @@ func pathIn(cluster, path string) string {
 	return clustersSection + "." + cluster + rest
 }
 
-// kafkaPaths matches the setting paths of the kafka section in a text, including wildcards such as kafka.sasl.*.
+// kafkaPaths matches the name of any kafka.* setting, such as kafka.brokers. It also matches wildcards such as
+// kafka.sasl.*.
 var kafkaPaths = func() *regexp.Regexp {
 	var paths []string
 	for _, s := range kafkaSettings(table) {

@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// This file keeps a secret out of error messages when it was written in the wrong place: as the value of another
-// setting, or as a key.
+// A user may put a secret in the wrong place: in the value of another setting, or in a setting's name. This file keeps
+// such secrets out of error messages.
 
 // withoutSecret returns err, unless err quotes the value and the value may contain a secret. In that case it returns an
 // error that doesn't show the value.
