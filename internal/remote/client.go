@@ -162,8 +162,8 @@ func queryValue(field protoreflect.FieldDescriptor, value protoreflect.Value) st
 // lenient ignores unknown fields, so that the client can read the responses of a newer service.
 var lenient = protojson.UnmarshalOptions{DiscardUnknown: true}
 
-// decode parses a JSON response into resp. It rejects an object that has only unknown fields. Otherwise, JSON from a
-// server that isn't coordsvc would look like a valid, empty response.
+// decode parses a JSON response into resp. It rejects an object that has only unknown fields, so that JSON from another
+// kind of server can't pass as a valid, empty response.
 func decode(body []byte, resp proto.Message) error {
 	if err := lenient.Unmarshal(body, resp); err != nil || proto.Size(resp) > 0 {
 		return err
