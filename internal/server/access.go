@@ -53,7 +53,7 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 	return a, nil
 }
 
-// run keeps the TLS files, the auth files and the OIDC issuer's signing keys up to date, until ctx is done.
+// run periodically reloads the TLS files, the auth files and the OIDC issuer's signing keys, until ctx is done.
 func (a *access) run(ctx context.Context, every time.Duration, logger *slog.Logger) {
 	var running sync.WaitGroup
 	running.Go(func() { a.auth.Run(ctx, every, logger) })
