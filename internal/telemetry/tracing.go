@@ -34,7 +34,7 @@ type TracingConfig struct {
 	// SampleRatio is the fraction of calls to trace, from 0 to 1. If a call has a W3C traceparent header, that header
 	// decides instead.
 	SampleRatio float64
-	// Version is shown as service.version.
+	// Version is coordsvc's version. Traces carry it in the resource attribute service.version.
 	Version string
 	// Logger receives export errors, and the messages of the OpenTelemetry library in this process. If it is nil, nothing
 	// is logged.
