@@ -102,7 +102,7 @@ func (s *assignmentCodec) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember makes the group's member at index i the one that is encoded or decoded next.
+// startMember prepares s to encode or decode member i of the group.
 func (s *assignmentCodec) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}

@@ -2,7 +2,7 @@ package kafkawire
 
 import "fmt"
 
-// A KeyType says what the keys of a FindCoordinator request are. Source:
+// A KeyType is the kind of key in a FindCoordinator request, such as a group id or a transactional id. Source:
 // FindCoordinatorRequest.json; Kafka's enum CoordinatorType.
 type KeyType int8
 
