@@ -83,9 +83,9 @@ type Config struct {
 	// SASL says how connections authenticate. Nil means that they do not.
 	SASL *SASL
 
-	// Protocol is the security protocol, if the user wrote it as a prefix of the addresses, such as SSL in
-	// SSL://host:9093. Its only effect is that errors advise changing that prefix instead of the TLS or SASL settings.
-	// Leave it empty if the addresses had no prefix.
+	// Protocol is the security protocol, if the user wrote it as a prefix of the addresses, such as SSL in SSL://host:9093.
+	// It affects only the advice in errors, which can then suggest another prefix. Leave it empty if the addresses had no
+	// prefix.
 	Protocol string
 
 	// Dial opens the transport connection, and is called with "tcp" and host:port. It must respect ctx, and should try
