@@ -59,7 +59,7 @@ func (p *pending) timesFor(lookups []*lookup) times {
 
 // timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
-	// This starting value also caps shortest at requestTimeout.
+	// Start at requestTimeout, so that the shortest time never exceeds it.
 	shortest = requestTimeout
 	for _, l := range lookups {
 		for _, s := range l.slots {

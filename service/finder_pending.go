@@ -169,7 +169,7 @@ func (p *pending) prepareBatch(from *line) (avoid []string) {
 	defer p.f.mu.Unlock()
 	switch {
 	case from == &p.suspects:
-		// Back off if several batches of suspects have failed in a row.
+		// These keys may have broken earlier requests. Back off if several batches of them have failed in a row.
 		p.sleepUnlocked(p.isolation.pause(), nil)
 	case p.shouldLinger():
 		// Give more keys time to join the batch.
