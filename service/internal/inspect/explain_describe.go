@@ -204,7 +204,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 	}
 
 	// None of the describe APIs found the remaining groups. They may exist anyway, if the broker is too old to show groups
-	// without members, or if coordsvc doesn't support their type. If so, doubt is set, and they aren't reported as missing.
+	// without members, or if coordsvc doesn't support their type. In those two cases, don't report them as missing.
 	if doubt != nil {
 		setNotSeen(unresolved, doubt)
 		return nil
