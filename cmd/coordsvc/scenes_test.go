@@ -392,7 +392,8 @@ func summarizeOkToStop(resp *coordsvcv1.OkToStopResponse) (decision string, _ []
 	return decision, summaryTexts(resp.GetSummary())
 }
 
-// summaryTexts returns the texts of a summary that both the CLI and the console must show.
+// summaryTexts returns a summary's cause, action, last-resort advice and effects. Both the CLI and the console must show
+// them.
 func summaryTexts(s *coordsvcv1.Summary) []string {
 	return append([]string{s.GetCause(), s.GetAction(), s.GetLastResort().GetAdvice()}, s.GetEffects()...)
 }
