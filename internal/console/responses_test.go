@@ -130,7 +130,7 @@ func TestWarningSharedBySeveralPartitionsIsShownOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
 }
 
-// An okToStopAPI ignores the query string, and always uses the OkToStop request in its req field instead.
+// An okToStopAPI is a fake API whose ReadQuery ignores the query string, and fills in the request from req.
 type okToStopAPI struct {
 	scriptedAPI
 
