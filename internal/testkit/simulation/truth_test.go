@@ -72,7 +72,7 @@ func (t truth) partition(keyType kafkawire.KeyType, key string) int {
 	return int(max(h, -h)) % n // no key here hashes to MinInt32, which can't be negated
 }
 
-// at returns the leader term of the key's partition at the given time.
+// at returns which broker, if any, led the key's partition at the given time.
 func (t truth) at(keyType kafkawire.KeyType, key string, when time.Duration) leaderTerm {
 	return current(t.terms(keyType, key), when)
 }
