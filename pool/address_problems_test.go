@@ -323,7 +323,7 @@ func TestUnreachableBrokerErrorSuggestsAHangOnlyAfterDialTimeouts(t *testing.T) 
 	}
 }
 
-func TestPeriodicCheckDetectsBootstrapBrokersFromDifferentClusters(t *testing.T) {
+func TestPoolKeepsCheckingThatBootstrapBrokersBelongToOneCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Hangup)

@@ -174,7 +174,7 @@ func TestRunningOutOfFileDescriptorsIsNotTakenForARejectedLogin(t *testing.T) {
 	})
 }
 
-func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing.T) {
+func TestPoolLimitsRedialsOfABootstrapAddressThatDisconnectsDuringLogin(t *testing.T) {
 	for name, bare := range map[string]bool{"with SaslAuthenticate": false, "before Kafka 1.0": true} {
 		t.Run(name, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
