@@ -62,8 +62,8 @@ func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.
 	return c
 }
 
-// withOwnConfigs marks where each min.insync.replicas value in a DescribeConfigs response comes from. It marks the value 1
-// as set on the topic, and other values as inherited from the broker.
+// withOwnConfigs edits a DescribeConfigs response so that min.insync.replicas=1 appears as a topic override. Any other
+// value appears as inherited from the broker.
 func withOwnConfigs(resp kafkawire.Response) {
 	if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
 		for _, resource := range configs.Resources {

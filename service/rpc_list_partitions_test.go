@@ -74,8 +74,8 @@ func TestListPartitionsReturnsTheLeaderAndHealthOfEachPartition(t *testing.T) {
 		require.NoError(t, err)
 		require.JSONEq(t, want[i], string(text))
 	}
-	// The stub broker doesn't support the APIs for configs, groups and offsets, so the response lists the checks that were
-	// skipped.
+	// NotSeen lists the skipped checks. The stub broker doesn't support the APIs for configs, groups and offsets, and
+	// partition 1 has no leader.
 	require.Len(t, resp.GetNotSeen(), 5, resp.GetNotSeen())
 	require.False(t, resp.GetIncomplete(), "an unsupported API doesn't make the response incomplete")
 	require.Contains(t, resp.GetNotSeen(), "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader")
