@@ -111,9 +111,8 @@ func TestExplainIdentifiesTheCauseOfACoordinatorProblem(t *testing.T) {
 	}
 }
 
-// KRaft can put replicas of a new topic on stopped brokers, so those brokers help to meet the replication factor. Before
-// Kafka 4.0, clients can't list stopped brokers, so coordsvc's count of brokers may be too low. A diagnosis of "too few
-// brokers to create the topic" must warn about that.
+// In KRaft, stopped brokers count toward a new topic's replication factor, but before Kafka 4.0 clients can't list them.
+// So when coordsvc reports too few brokers to create the topic, it must warn that it may have missed stopped ones.
 func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {
