@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A condition is a test case that describes what has really happened to broker 2, such as a crash or a firewall that
-// blocks it. Its fields hold what coordsvc may observe, and the diagnosis that the test expects.
+// A condition is a test case for one situation of broker 2, such as a crash or a firewall that blocks it. It holds what
+// coordsvc may observe in that situation, and the expected diagnosis.
 type condition struct {
 	name    string
 	replies []Reply
