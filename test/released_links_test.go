@@ -21,8 +21,8 @@ var recordLinks = flag.String("record-links", "", "add the links of the checkout
 
 var (
 	manualLink = regexp.MustCompile(`\bdocs/[a-z-]+\.md(?:#[a-z0-9_-]+)?`)
-	// pageConstant matches a Go constant that holds the URL of a page of the manual. The test needs these constants because
-	// other constants build links from them, by appending an anchor.
+	// pageConstant matches a Go constant that holds the URL of a page of the manual. The code builds links by appending an
+	// anchor to such a constant, so the test needs its value.
 	pageConstant = regexp.MustCompile(`(\w+) += "https://\S+/(docs/[a-z-]+\.md)"`)
 )
 

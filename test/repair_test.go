@@ -324,9 +324,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain elects yet another leader for "orders" after the repair's own election, to try to mislead the repair.
-// Suppose that the repair's election truncated the log at offset 100, and began leader epoch 5 there. The extra election
-// begins epoch 6 at offset 300. The repair must still find the truncation offset 100, and not 300.
+// changeLeaderAgain elects another leader for "orders", to check that the repair commands still find where the log was
+// truncated. If the repair's election truncated it at offset 100, and this election begins a new leader epoch at offset
+// 300, they must find 100.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
