@@ -10,7 +10,7 @@ import (
 
 const tableShown = `document.querySelector("table")?.checkVisibility()`
 
-func TestConsoleShowsLongTablesOnlyAfterTheFirstFrame(t *testing.T) {
+func TestBrowserPaintsThePageBeforeItShowsALongTable(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,
