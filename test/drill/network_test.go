@@ -211,8 +211,8 @@ func (n *network) dropData(isAffected func(route) bool) {
 	}
 }
 
-// block silently drops the data on each connection for which isAffected returns true, including future connections, until
-// heal is called.
+// block silently drops all further data on each connection for which isAffected returns true. It does the same to new
+// connections until heal is called. A blocked connection never recovers.
 func (n *network) block(isAffected func(route) bool) {
 	n.mu.Lock()
 	n.blocks = append(n.blocks, isAffected)

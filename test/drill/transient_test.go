@@ -28,9 +28,9 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// heldCallPoller makes and records a few calls that start before the fault and last until the follower is back. Regular
-	// polls rarely last that long. The fault shrinks the ISR after these calls have read it, so they show whether coordsvc
-	// answers from an outdated ISR.
+	// heldCallPoller makes and records a few calls that the drill stalls on purpose. Each call reads the ISR, and then waits
+	// while the fault shrinks that ISR. The answers show whether coordsvc relies on the outdated ISR. Regular polls rarely
+	// last long enough to show that.
 	heldCallPoller poller
 	// heldProxies stall the calls of heldCallPoller by delaying Kafka's ListGroups responses.
 	heldProxies map[caller]*proxy

@@ -37,7 +37,7 @@ func (r *run) zooKeeperLooksDown() bool {
 	return r.usesZooKeeper() && len(r.cutOff())+len(r.stuck) > 0
 }
 
-// cutOff returns the brokers that are cut off, in order.
+// cutOff returns the sorted ids of the running brokers that can't reach the controllers or ZooKeeper.
 func (r *run) cutOff() []int32 {
 	ids := slices.Sorted(maps.Keys(r.outdated))
 	return slices.DeleteFunc(ids, func(id int32) bool { return !r.isCutOff(id) })
