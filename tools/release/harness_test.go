@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// unprivilegedChroot returns attributes that run a process chrooted into the given directory, as a user that doesn't
-// exist on this machine. Only the superuser can start such a process.
+// unprivilegedChroot returns attributes that run a process chrooted into the given directory, as the unprivileged user
+// 65532. Only the superuser can start such a process.
 func unprivilegedChroot(t *testing.T, root string) *syscall.SysProcAttr {
 	t.Helper()
 	require.Zero(t, os.Geteuid(), "chroot and changing the user need root privileges: run the test with sudo")
