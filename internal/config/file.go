@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -196,6 +195,7 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 		return // a key without a value counts as not set
 	case *ast.SequenceNode:
 		list := raw{items: make([]string, 0, len(n.Values))}
+		var lines []string
 		for _, entry := range n.Values {
 			entry = plainyaml.WithoutComment(entry)
 			if _, null := entry.(*ast.NullNode); null || entry == nil {
@@ -207,13 +207,18 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 				return
 			}
 
-			if lines := plainyaml.Lines(entry); lines != nil && list.lines == nil {
-				lines[0] = strings.Join(slices.Concat(list.items, lines[:1]), ",")
-				list.lines = lines
-			}
 			list.items = append(list.items, text)
+			if wrapped := plainyaml.Lines(entry); wrapped != nil {
+				lines = append(lines, wrapped...)
+			} else {
+				lines = append(lines, text)
+			}
+			lines[len(lines)-1] += ","
 		}
 
+		if len(lines) > len(list.items) { // some entry spans several lines
+			list.lines = lines
+		}
 		r.addValue(s, line, list)
 	default:
 		text, ok := plainyaml.Text(node)

@@ -22,6 +22,7 @@ func TestSecretOnAnOverindentedYAMLLineIsRedactedButAWrappedListIsNot(t *testing
 		"secret below a list":           {audience + " a\n      hunter2\n", "auth.oidc.audience", "a" + hidden},
 		"secret below a wrapped list":   {audience + " a,\n      b\n\n      hunter2\n", "auth.oidc.audience", "a,b" + hidden},
 		"secret below a list item":      {audience + "\n    - a\n    - b\n      hunter2\n    - c\n", "auth.oidc.audience", "a,b" + hidden},
+		"secret below a later item":     {audience + "\n    - a,\n      b\n    - c\n      hunter2\n", "auth.oidc.audience", "a,b,c" + hidden},
 		"list wrapped after a comma":    {audience + " my app,\n      b\n", "auth.oidc.audience", "my app,b"},
 		"list wrapped before a comma":   {audience + " a\n      , b\n", "auth.oidc.audience", "a,b"},
 		"list with one item per line":   {audience + "\n    - my app\n    - b\n", "auth.oidc.audience", "my app,b"},

@@ -16,8 +16,8 @@ type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
 	// lines holds the lines of an unquoted multi-line value, and is nil for any other value. Any line after the first may be
-	// a secret that was indented too far (see [Setting.beforeStrayLine]). For a YAML list, lines runs from the start of the
-	// list to the end of its first multi-line entry.
+	// a secret that was indented too far (see [Setting.beforeStrayLine]). If a YAML list has such an entry, lines holds the
+	// whole list, with a comma after each entry.
 	lines []string
 }
 
