@@ -73,10 +73,12 @@ func (c *watchCmd) Run(inv *invocation) error {
 			return resp.GetResults(), err
 		}}
 
-		if err := w.run(ctx, c.UntilStable); !errors.Is(err, errInterrupted) {
-			return err
+		err := w.run(ctx, c.UntilStable)
+		waitEnded := errors.Is(err, errInterrupted) && inv.ctx.Err() == nil // Ctrl-C also cancels inv.ctx
+		if waitEnded {
+			return w.resultWhenWaitEnds(c.UntilStable)
 		}
-		return w.resultWhenWaitEnds(c.UntilStable)
+		return err
 	})
 }
 
@@ -151,8 +153,8 @@ func (w *watcher) run(ctx context.Context, stableFor time.Duration) error {
 	}
 }
 
-// resultWhenWaitEnds returns the command's result when --wait expires, or after Ctrl-C. With --until-stable, the command
-// fails in both cases. Without that flag, it succeeds if the last call found a coordinator for every key.
+// resultWhenWaitEnds returns the command's result when --wait expires. With --until-stable, the command fails. Without that
+// flag, it succeeds if the last call found a coordinator for every key.
 func (w *watcher) resultWhenWaitEnds(stableFor time.Duration) error {
 	switch {
 	case !w.called:

@@ -72,6 +72,25 @@ func TestWatchEndsWithCtrlC(t *testing.T) {
 	require.Equal(t, errInterrupted, w.run(ctx, 0))
 }
 
+// A script must be able to tell an interrupted watch from a finished one, even if every key had a coordinator.
+func TestWatchExitsWith130OnCtrlCAfterASuccessfulLookup(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+
+		for _, command := range []string{"watch orders", "watch orders --wait=1m", "watch orders --until-stable=1m"} {
+			ctx, pressCtrlC := context.WithCancel(t.Context())
+			time.AfterFunc(3500*time.Millisecond, pressCtrlC)
+			var stdout, stderr bytes.Buffer
+
+			code := run(ctx, splitArgs("coordsvc "+command+" "+s.brokers), streams{strings.NewReader(""), &stdout, &stderr}, nil, n.Network)
+
+			require.Equal(t, exitInterrupted, code, command)
+			require.Contains(t, stdout.String(), "orders", command)
+			require.Empty(t, stderr.String(), command)
+		}
+	})
+}
+
 func TestWatchPrintsEveryKeyAgainAfterAnOutage(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
