@@ -27,6 +27,8 @@ func TestInputThatIsProbablyNotALookupKeyGetsAWarning(t *testing.T) {
 		"a \n b\nc\n":             `line 1 of standard input: "a " has leading or trailing whitespace (and 1 more); coordsvc looks up the keys as they are; remove the whitespace unless it is part of the key`,
 		"GROUP\norders\n":         `line 1 of standard input: "GROUP" looks like a header` + table,
 		"Group ID\norders\n":      `line 1 of standard input: "Group ID" looks like a header` + table,
+		"CONSUMER GROUP\norders":  `line 1 of standard input: "CONSUMER GROUP" looks like a header` + table,
+		"CONSUMER EU\norders\n":   "",
 		"GROUP TOPIC\norders t\n": `line 1 of standard input: "GROUP TOPIC" looks like a header` + table,
 		"orders\ufe0f\n":          `line 1 of standard input: "orders\ufe0f" has an invisible character; coordsvc looks up the keys as they are; remove the character unless it is part of the key`,
 		"a\n# EU, old\n#b\nc#\n":  `line 2 of standard input: "# EU, old" looks like a comment (and 1 more)` + table,

@@ -113,10 +113,10 @@ func isRow(key string) bool {
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
 // isHeader reports whether key, a line of input, is a known column title (see the variable headers). In an upper-case line
-// such as "GROUP TOPIC PARTITION", only the first word is compared.
+// such as "GROUP TOPIC PARTITION", it is enough that the first word is a title.
 func isHeader(key string) bool {
-	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
-		key = first
-	}
-	return slices.Contains(headers, spelling.Choose(key, headers))
+	isTitle := func(text string) bool { return slices.Contains(headers, spelling.Choose(text, headers)) }
+	first, _, _ := strings.Cut(key, " ")
+
+	return isTitle(key) || key == strings.ToUpper(key) && isTitle(first)
 }
