@@ -87,12 +87,13 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	// Always set a role session name. Otherwise the SDK would pick a new name for each renewal, and brokers don't let a
 	// connection change its session name when it re-authenticates.
 	name := func(given string) string { return cmp.Or(given, s.settings.RoleSessionName, "coordsvc") }
+	client := awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)
 	cfg, err := awsconfig.LoadDefaultConfig(ctx,
 		awsconfig.WithDefaultRegion(region),
 		awsconfig.WithSharedConfigProfile(s.settings.Profile),
-		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
+		awsconfig.WithHTTPClient(client),
 		awsconfig.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { // a container's endpoint ignores WithHTTPClient
-			o.HTTPClient = awshttp.NewBuildableClient().WithTimeout(requestTimeout)
+			o.HTTPClient = client
 		}),
 		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // "auto" would query the EC2 metadata service while loading
 		awsconfig.WithAPIOptions([]func(*middleware.Stack) error{s.limitRetries}),

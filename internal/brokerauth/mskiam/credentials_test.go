@@ -316,6 +316,28 @@ func TestHungRequestForContainerCredentialsTimesOut(t *testing.T) {
 	require.NoError(t, ctx.Err(), "the request must end before the login's own deadline")
 }
 
+// To assume a role, coordsvc needs two endpoints: the container's for its own credentials, and STS for the role's.
+func TestOutageErrorNamesTheAWSEndpointThatIsDown(t *testing.T) {
+	for _, variable := range []string{"AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_ENDPOINT_URL_STS"} {
+		t.Run(variable, func(t *testing.T) {
+			startFakeAWS(t)
+			down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}))
+			t.Cleanup(down.Close)
+			t.Setenv(variable, down.URL)
+			t.Setenv("AWS_ACCESS_KEY_ID", "")
+			t.Setenv("AWS_SECRET_ACCESS_KEY", "")
+			s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+			require.NoError(t, err)
+
+			_, err = s.Message(t.Context(), mskHost)
+
+			require.ErrorContains(t, err, "the AWS endpoint "+down.Listener.Addr().String()+" cannot issue credentials")
+		})
+	}
+}
+
 // The test builds the error that the AWS SDK returns when it finds no credentials, because a real search would contact
 // the EC2 metadata service.
 func TestMissingCredentialsErrorSaysHowToProvideThem(t *testing.T) {
