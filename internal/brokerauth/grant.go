@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// The token endpoint may rotate the refresh token, so clusters that use the same token share one record of its latest
-	// value. That record is deleted as soon as no cluster refers to it. So take a reference now, or the latest value could
-	// be lost before our first login.
+	// The token endpoint may replace the refresh token, so clusters with the same token share one record of its latest
+	// replacement. Join that record now. By our first login, the other clusters may have switched to new tokens from their
+	// files, and the record would be lost.
 	g.sharedRefreshToken()
 	return g, nil
 }
