@@ -17,7 +17,7 @@ func sickScenes() map[string]Layout {
 	return map[string]Layout{
 		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Damaged: []int32{43}},
 		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
-		"failed-disks":       {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: failDiskOfTwo},
+		"failed-disks":       {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: failDiskOnBroker2},
 		"cut-off":            {Brokers: 3, Unused: true, Topics: []Topic{Orders}, Voters: dedicated, Observers: []int32{2, 3}, Alter: cutOffOne},
 		"unheard-topic":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: missTopic(scratch.Name)},
 		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
@@ -67,9 +67,9 @@ func failDiskOfOne(_ int32, resp kafkawire.Response) {
 	})
 }
 
-// failDiskOfTwo simulates a failed disk on broker 2. The disk held the only replica of partition 43 of each
+// failDiskOnBroker2 simulates a failed disk on broker 2. The disk held the only replica of partition 43 of each
 // internal topic.
-func failDiskOfTwo(_ int32, resp kafkawire.Response) {
+func failDiskOnBroker2(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) {
 		if two := []int32{2}; p.Partition == 43 {
 			*p = kafkawire.MetadataPartition{
