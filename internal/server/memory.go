@@ -21,7 +21,8 @@ const (
 
 // These constants estimate how many bytes an expensive call, such as ListKeys or OkToStop, needs for its result and the
 // result's JSON. The memory for the request is counted separately.
-// TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
+// TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory measures the real peak for two such calls: listing groups and
+// explaining them.
 const (
 	memoryPerInspection   = 2 << 20
 	memoryPerExplainedKey = 2560
