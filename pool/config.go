@@ -110,11 +110,11 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool block at most one of the brokers' request handler threads while ZooKeeper is down, as far as
-	// that is possible. A request that waits for ZooKeeper keeps its thread blocked even if its connection breaks, so a
-	// retry would block a second thread. After such a break, the pool therefore refuses requests that need ZooKeeper. The
-	// function [OneHandler] documents when it accepts them again. If this field is false (the default), the pool allows the
-	// retry, possibly after a pause.
+	// OneHandler makes the pool try to block at most one request handler thread in the whole cluster while ZooKeeper is
+	// down. A request that waits for ZooKeeper keeps its thread blocked even if its connection breaks, so a retry would
+	// block a second thread. After such a break, the pool therefore refuses requests that need ZooKeeper for a while (see
+	// the package-level function [OneHandler]). If this field is false (the default), the pool allows the retry, possibly
+	// after a pause.
 	OneHandler bool
 
 	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.

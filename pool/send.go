@@ -29,7 +29,7 @@ func (x exchange) api() kafkawire.APIKey { return x.reqs[0].APIKey() }
 //
 //  1. Look up the kind of the request (kinds.go).
 //  2. Make sure that the connection still works (alive.go).
-//  3. If the request can block one of the broker's threads, wait for earlier requests of its kind to end (lanes.go).
+//  3. If the request can block one of the broker's threads, wait for the earlier requests in its lane to end (lanes.go).
 //  4. Send the request, read the response, and note what the result says about the broker (health.go).
 func (l *Lease) send(ctx context.Context, x exchange) (done int, err error) {
 	if len(x.reqs) == 0 {
