@@ -320,9 +320,10 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 		return err
 	}
 
-	// Each made-up key was meant to hash to one of the broker's partitions. But if partitions were added, the broker may
-	// still use the old count (see facts_partition_count.go), hash the key to another partition, and refuse it. Such a
-	// refusal says nothing about the intended partition. So if the broker still leads that partition, mark it as not asked.
+	// If the broker still leads a partition, its refusal of our made-up key proves nothing. After partitions were added, the
+	// broker may still use the old count (see facts_partition_count.go), and hash the key to another partition. The intended
+	// partition was then never tested, so reset it to NotAsked. In the freshly read topic "own", all partitions that the
+	// broker leads are NotAsked.
 	stillLed := slices.DeleteFunc(own.partitionsWithResponse(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil

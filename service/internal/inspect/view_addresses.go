@@ -157,8 +157,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	// A wrong address can have two outcomes. Suppose that broker 2's address leads to broker 1. The list may then look
 	// complete, but hold broker 1's keys. Or it may be incomplete, because broker 1 refuses to serve broker 2's partitions
 	// (Incomplete.unserved). So check the address in both cases.
-	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
-	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
+	mayBeMisrouted := keys.Incomplete == Cause{} || keys.Incomplete.unserved
+	if !mayBeMisrouted || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
 	}
 	if p := i.findAddressProblem(ctx, topic.KeyType, keys.Node, keys.List); p != nil {

@@ -107,7 +107,7 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the controller quorum, in at most half of the remaining time. If the broker would probably
-// deny the request, quorumFor returns nil without asking, unless the argument "use" is [quorumAlways].
+// deny the request, or is Redpanda, quorumFor returns nil without asking, unless the argument "use" is [quorumAlways].
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// Skip the request if Kafka would probably deny it, or if the cluster is Redpanda. DescribeQuorum needs
 	// DESCRIBE on CLUSTER. The same permission lets a client list all groups, so SeesAllGroups shows whether
@@ -273,9 +273,8 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 // isIdle reports whether coordsvc is no longer waiting for the controller quorum. The wait lasts while a request is in
 // flight, and for minSilence after a request has timed out. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	// A request that timed out may soon be retried, and both attempts should count as one wait for the quorum. So w stays
-	// busy for minSilence after a timeout. Any other result sets w.waitStart to w.lastRequestEnd, and w is then idle as soon
-	// as no request is in flight.
+	// waitStart equals lastRequestEnd unless the last request timed out. After a timeout, the wait lasts for minSilence
+	// more, so that a prompt retry counts as part of the same wait.
 	return w.inFlight == 0 && (w.waitStart.Equal(w.lastRequestEnd) || time.Since(w.lastRequestEnd) > minSilence)
 }
 
