@@ -113,8 +113,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets picks a random [sweepTarget] for each of the runs that TestSweep makes, where a run tries one fault. The
-// result holds one random number per run, grouped by target. A target's first number seeds the choice of its faults.
+// drawTargets picks a random [sweepTarget] for each run of TestSweep. A run tries one fault. The result maps each target
+// to a list with one random number per run. Only the first number is used, as the seed for choosing the target's faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
