@@ -35,8 +35,8 @@ const (
 // Afterward, each consumer must have read every record that is in its topic. By default, the test only replaces a broker,
 // on the newest Kafka version. Run all repairs with make test-repairs.
 //
-// TestKafkaRepairs tests the repairs in docs/repairs.md. Some of them export the offsets of streams groups with that page's
-// shell function streams_offsets, which works around three limits of Kafka's tools:
+// Some repairs export the offsets of streams groups with that page's shell function streams_offsets, which works around
+// three limits of Kafka's tools:
 //   - kafka-streams-groups.sh omits repartition topics, so the function uses kafka-consumer-groups.sh.
 //   - The flag --all-groups omits streams groups, so the function passes each group by name.
 //   - An export includes group names only if it covers several groups. The function adds a made-up group, so that there
