@@ -142,9 +142,8 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. There are so many flags for settings, such as
-// --kafka-brokers, that they slow kong down. So if words (the command line) begins with a command that takes
-// them, newCLI adds them only to that command.
+// newCLI returns the command definitions for kong. Adding the many flags for settings, such as --kafka-brokers, to every
+// command would slow kong down. So if words[0] names a command that takes these flags, only that command gets them.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){

@@ -170,8 +170,8 @@ func retriableIndexes(results []*coordsvcv1.CoordinatorResult) []int {
 }
 
 // offersNoLookup reports whether coordsvc is connected to a Kafka node that doesn't support FindCoordinator, such as a
-// KRaft controller. Every key then fails with UNSUPPORTED_VERSION and no Kafka error code, so checking the first result is
-// enough.
+// KRaft controller. Every key then fails with the reason UNSUPPORTED_VERSION, so checking the first result is enough. Its
+// KafkaCode is 0, because the error comes from coordsvc itself.
 func offersNoLookup(response *coordsvcv1.FindCoordinatorsResponse) bool {
 	e := response.GetResults()[0].GetError()
 	return e.GetReason() == kafkawire.ErrUnsupportedVersion.Name() && e.GetKafkaCode() == 0
