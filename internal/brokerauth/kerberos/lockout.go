@@ -18,7 +18,7 @@ import (
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records when a KDC last refused one of the keytab's keys. After a refusal, coordsvc doesn't log in with
-// that key for a while (see refusalPause), so that the KDC doesn't lock the account.
+// that keytab for a while (see refusalPause), so that the KDC doesn't lock the account.
 type loginHistory struct {
 	mu        sync.Mutex // held during a login, so that the next login sees whether the key was refused
 	refusal   error      // nil unless the KDC has refused the key
