@@ -93,7 +93,7 @@ func (t *translator) setStrimziToken(settingPath, optionName string) bool {
 	return t.setInline(settingPath, option(optionName))
 }
 
-// endpointCAs translates the CA certificates that verify the token endpoint.
+// endpointCAs translates the truststore configs for the OAuth token endpoint into coordsvc's settings.
 func (t *translator) endpointCAs() {
 	const path = oauth + "ca-file"
 	if e, ok := t.find(t.orderedNames("oauth.ssl.truststore.password", option("ssl.truststore.password"))...); ok {

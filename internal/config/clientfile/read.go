@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes lists the config name prefixes of the features that this file uses or seems meant to use, such as
-	// "ssl." for TLS. An unused config with none of these prefixes needs no warning, unless it looks like a typo.
+	// activePrefixes has a prefix, such as "ssl." for TLS, for each feature that this file uses or seems meant to use. An
+	// unused config gets a warning only if its name has one of these prefixes, or looks like a typo.
 	activePrefixes []string
 }
 
