@@ -16,7 +16,7 @@ func sickScenes() map[string]Layout {
 	aroundFour := []Topic{{Name: "ledger", Replicas: []int32{1, 4}, MinInSync: 2}, {Name: "logs", Replicas: []int32{2, 4, 3}, MinInSync: 1}}
 	return map[string]Layout{
 		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Damaged: []int32{43}},
-		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
+		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOnBroker1},
 		"failed-disks":       {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: failDiskOnBroker2},
 		"cut-off":            {Brokers: 3, Unused: true, Topics: []Topic{Orders}, Voters: dedicated, Observers: []int32{2, 3}, Alter: cutOffOne},
 		"unheard-topic":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: missTopic(scratch.Name)},
@@ -52,9 +52,9 @@ func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawir
 	}
 }
 
-// failDiskOfOne simulates a failed disk on broker 1. The broker's replicas of the topic "scratch" and of
+// failDiskOnBroker1 simulates a failed disk on broker 1. The broker's replicas of the topic "scratch" and of
 // __consumer_offsets-43 go offline. That partition stores the group billing-daily.
-func failDiskOfOne(_ int32, resp kafkawire.Response) {
+func failDiskOnBroker1(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(topic string, p *kafkawire.MetadataPartition) {
 		switch {
 		case topic == "scratch":
