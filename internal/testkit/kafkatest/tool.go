@@ -65,8 +65,8 @@ func (c *Cluster) toolLogging() ([]string, error) {
 	return []string{"-Dlog4j.configuration=file:" + log4j, "-Dlog4j2.configurationFile=" + log4j2}, nil
 }
 
-// ACLTool returns the command line that kafka-acls.sh runs. It uses the tool from Kafka 3.7.2, because the jars of
-// later brokers lack it. The tool works with Kafka 2.1 and later.
+// ACLTool returns the command line that kafka-acls.sh runs. It always uses the tool from Kafka 3.7.2, because the newest
+// versions don't ship it in the broker's jars. The tool works with Kafka 2.1 and later.
 func (c *Cluster) ACLTool(ctx context.Context) ([]string, error) {
 	r, err := parseRelease("3.7.2")
 	if err != nil {
