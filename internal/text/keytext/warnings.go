@@ -109,7 +109,7 @@ func isRow(key string) bool {
 }
 
 // headers lists common titles for a column of keys. One spelling of each is enough, because isHeader ignores letter case,
-// dashes and underscores.
+// spaces, dashes and underscores.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
 // isHeader reports whether key, a line of input, is a known column title (see the variable headers). In an upper-case line
