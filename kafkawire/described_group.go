@@ -57,8 +57,8 @@ func (s *assignmentCodec) groupArray(c *codec, list *[]DescribedGroup, fields fu
 }
 
 // memberArray encodes or decodes a group's list of members. It calls the callback "fields" once for each member, to encode
-// or decode that member's fields. The callback reads the member's epoch and partition counts from s.member when encoding,
-// and stores them there when decoding.
+// or decode that member's fields. GroupMember has no fields for the member's epoch and partition counts. So the callback
+// reads those from s.member when encoding, and stores them there when decoding.
 func (s *assignmentCodec) memberArray(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {

@@ -1,5 +1,5 @@
-// Package kafkawire encodes and decodes the few Kafka messages that coordsvc needs. It supports the API versions of
-// Kafka 0.8.2 to 4.4, within the ranges that [Supported] returns. It can encode and decode both requests and responses,
+// Package kafkawire encodes and decodes the few Kafka messages that coordsvc needs. It works with Kafka 0.8.2 to 4.4.
+// [Supported] returns the versions that it implements of each API. It can encode and decode both requests and responses,
 // so test brokers use the same code.
 //
 //   - ApiVersions, SaslHandshake and SaslAuthenticate open a connection.
