@@ -56,7 +56,8 @@ func (c *Cluster) Acquire(ctx context.Context, least kafkawire.Version) (*Lease,
 	return c.AcquireFor(ctx, Want{FindCoordinator: least})
 }
 
-// AcquireBut is like Acquire, but avoids the brokers at addrs as long as another healthy broker is connected.
+// AcquireBut is like Acquire, but avoids the brokers at addrs as long as the pool is connected to another healthy broker.
+// Once the pool has discovered the brokers, only those that Metadata lists count as alternatives.
 func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs ...string) (*Lease, error) {
 	return c.AcquireFor(ctx, Want{FindCoordinator: least, Avoid: addrs})
 }

@@ -112,9 +112,9 @@ type Config struct {
 
 	// OneHandler makes the pool try to block at most one request handler thread in the whole cluster while ZooKeeper is
 	// down. A request that waits for ZooKeeper keeps its thread blocked even if its connection breaks, so a retry would
-	// block a second thread. After such a break, the pool therefore refuses requests that need ZooKeeper for a while (see
-	// the package-level function [OneHandler]). If this field is false (the default), the pool allows the retry, possibly
-	// after a pause.
+	// block a second thread. After such a break, the pool therefore refuses requests that need ZooKeeper, possibly for good.
+	// The package-level function [OneHandler] lists what ends the refusal. If this field is false (the default), the pool
+	// allows the retry, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames lets a program show its own names for coordsvc's settings, such as kafka.tls.ca-file, in error messages.

@@ -29,8 +29,8 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 // given up or its connection was lost. After such a loss, the result may instead be a newer lookup that needs ZooKeeper.
 //
 // If the broker turns out not to be stuck, call [Cluster.ForgetLookup], so that the pool stops holding back requests. If
-// several slow requests have lost their connections, UnansweredLookup reports none of them. Clearing one would not be
-// enough, because the others could still be blocking broker threads.
+// several slow requests have lost their connections, UnansweredLookup reports none of them. The pool must then keep
+// holding back requests, because any of the lost requests could still be blocking a broker thread.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()

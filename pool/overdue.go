@@ -259,8 +259,8 @@ func (ln *lane) stopClock() {
 	ln.sent = time.Time{}
 }
 
-// clearLosses lets the lane accept requests again, by forgetting the lost connections that made it pause (see
-// [lane.refusal]). The caller holds ln.mu.
+// clearLosses lets the lane accept requests again. The lane pauses when a request that may still block a broker thread
+// loses its connection (see [lane.refusal]). The caller holds ln.mu.
 func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0

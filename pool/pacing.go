@@ -10,7 +10,8 @@ import (
 // spreads that work out over time. It never makes a request to one broker wait for another broker's
 // response, and its delays don't count against a broker's health.
 
-// maxGivingWay is how many low-priority callers may pass through [Cluster.giveWay] at a time. The others wait.
+// maxGivingWay limits how many low-priority callers can be in [Cluster.giveWay] at once, where they let other goroutines
+// run first. Further callers wait for their turn.
 const maxGivingWay = 8
 
 // giveWay pauses a low-priority caller (see [Yielding]), so that goroutines that are waiting for the CPU or the pool's
