@@ -299,7 +299,7 @@ func (d *Dialer) NoResponseYet() error {
 
 // SpokeRecently reports whether the server has successfully answered ApiVersions on a new connection in the
 // last ten minutes.
-func (d *Dialer) SpokeRecently() bool { return d.learned.negotiatedRecently() }
+func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
 // Forget makes the Dialer forget which version of the ApiVersions request to send first. The next connection then
 // negotiates from the beginning.

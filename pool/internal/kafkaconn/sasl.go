@@ -29,8 +29,8 @@ type SASL struct {
 	// Kerberos replaces Credential for GSSAPI. It begins a login to a broker, and needs the broker's host name because
 	// that is part of the broker's principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
-	// Timeout limits each call to the Credential, Sign or Kerberos field, not counting the wait for DNS. The actual limit is
-	// the longer of Timeout and DialTimeout.
+	// Timeout gives the functions Credential, Sign and Kerberos more time. Each call may take Timeout or DialTimeout,
+	// whichever is longer. Time spent waiting for DNS doesn't count, except in Sign.
 	Timeout time.Duration
 }
 
