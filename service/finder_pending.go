@@ -225,7 +225,7 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 }
 
 // keysToSpread returns how many keys to spread evenly over the connections. [pending.capacity] derives the batch size from
-// this number. It always includes the queued keys. On a slow link, it also includes the keys in flight, unless another
+// this number. Queued keys always count. Keys in flight count too if the link to the lease's broker is slow, and no other
 // broker is clearly faster. The caller holds Finder.mu.
 //
 // For example, suppose that there are 100 keys and 4 connections. If the keys in flight are counted, the total stays at

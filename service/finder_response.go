@@ -87,7 +87,7 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	return results
 }
 
-// resultOf translates one row of a response.
+// resultOf converts one key's entry in a FindCoordinator response to a [Result].
 func resultOf(row *kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease) Result {
 	r := Result{APIVersion: v, AnsweredBy: lease.Addr()}
 	switch {

@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A Reason says why a key has no coordinator. It is Kafka's name for an error code, KAFKA_<code> for a code that
-// coordsvc does not know, or one of the constants below. Programs depend on reasons, so a reason never changes its
-// meaning.
+// A Reason says why a lookup returned no coordinator for a key. It is Kafka's name for an error code, KAFKA_<code> for a
+// code that coordsvc does not know, or one of the constants below. Programs depend on reasons, so a reason never changes
+// its meaning.
 type Reason string
 
 // These are coordsvc's own reasons. All other reasons come from Kafka's error codes.
