@@ -15,9 +15,9 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// readView fetches the view. A nil readView means [Inspector.bareView]. currentView skips this step if the call's first
-	// Metadata response has already provided an up-to-date view. readView may share another call's Metadata request, but
-	// only if that request was sent at notBefore or later, so that the view is fresh.
+	// readView fetches the view, and defaults to [Inspector.bareView]. It is not called if the first Metadata response has
+	// already provided an up-to-date view. It may reuse the response to another call's Metadata request, but not if that
+	// request was sent before notBefore.
 	readView func(ctx context.Context, roll *rollCall, notBefore time.Time) (*View, error)
 	// addFacts runs after the view has been read, and adds more facts to it. It runs in parallel with the request for
 	// the quorum, and runs again if currentView has to read the view a second time.
