@@ -48,9 +48,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority takes the place of the usual majority checks when --ignore-quorum is set, so call it only then. It returns
-// a reason to wait if the controller quorum still names a leader, but has lost its majority. The flag can't waive this
-// check, because Kafka can't move partition leaders without a majority.
+// lostMajority returns a reason to wait if the controller quorum still names a leader, but has lost its majority. Call it
+// only if --ignore-quorum is set, in place of the usual majority checks. The flag can't waive this check, because Kafka
+// can't move partition leaders without a majority.
 func (s *Stop) lostMajority() *Reason {
 	// Report nothing if --ignore-quorum still applies, because the quorum isn't known to be down or no partition leader has
 	// to move. Also report nothing if we don't know the voters, and so can't count a majority.
