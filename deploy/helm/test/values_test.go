@@ -261,7 +261,7 @@ func TestChartRendersLargeNumbersAsIntegers(t *testing.T) {
 
 // This test sets the preStop sleep and the drain delay to 0. The Pod's grace period must then be the drain timeout, rounded
 // up to whole seconds, plus a margin of 5 seconds.
-func TestPodGracePeriodIsTheRoundedUpDrainTimeoutPlusFiveSeconds(t *testing.T) {
+func TestPodGracePeriodRoundsTheDrainTimeoutUpToWholeSeconds(t *testing.T) {
 	for text, seconds := range map[string]int64{
 		"0s": 0, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
 		"1500000us": 2, "300ms700ms": 1, "1.s": 1,
