@@ -104,7 +104,7 @@ func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestIgnoringTheKafkaConfigSectionAlsoIgnoresTheClustersSection(t *testing.T) {
+func TestLoadSkipsTheClustersSectionIfToldToIgnoreTheKafkaSection(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())
