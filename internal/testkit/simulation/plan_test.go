@@ -25,8 +25,9 @@ type plan struct {
 	advertised advertised
 	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
 	malformed  bool          // calls may have malformed keys, which fail the whole request
-	// extraPartitions is how many more partitions Metadata lists for each topic, starting at the time extraPartitionsAt.
-	// No key maps to them, because a real broker keeps using the old partition count until it restarts.
+	// extraPartitions is the number of partitions that an operator adds to each topic at the time extraPartitionsAt.
+	// Metadata lists the new partitions, but no key maps to them, because a real broker keeps using the old partition count
+	// until it restarts.
 	extraPartitions   int
 	extraPartitionsAt time.Duration
 
