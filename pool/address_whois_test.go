@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// brokersDenyingConfigs starts three brokers that deny DescribeConfigs, the pool's first choice for learning a broker's
-// node id. The pool can fall back on OffsetFetch, which succeeds only at a group's coordinator. For each OffsetFetch
-// request, the callback gets the ids of the responding broker and of the group's coordinator, and returns the error code.
+// brokersDenyingConfigs starts three brokers that deny DescribeConfigs, which the pool normally uses to learn a broker's
+// node id. The pool then falls back on OffsetFetch: a broker that accepts this request must be the group's coordinator,
+// whose id is known. The function "code" chooses the error code of each OffsetFetch response.
 func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
 	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)

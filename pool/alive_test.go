@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// yieldingLookup looks up a group as a low-priority caller (see [Yielding]). For such callers, the pool normally pings the
-// broker first, to check that the connection is still alive.
+// yieldingLookup looks up a group as a low-priority caller (see [Yielding]). For such callers, the pool first pings the
+// broker to check that the connection is alive, unless the connection has just delivered a response.
 func yieldingLookup(ctx context.Context, c *Cluster, want Want) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 5*time.Second)
 	defer cancel()
