@@ -145,7 +145,7 @@ func TestLargeLookupInfersMostCoordinatorsByHashingKeysToPartitions(t *testing.T
 
 // An authorizer may deny one key and allow other keys of the same partition, so one key's result doesn't apply to the
 // others.
-func TestLookupAsksKafkaAboutEveryKeySoThatACLsApply(t *testing.T) {
+func TestLookupSendsEveryKeyToKafkaIfTheClusterHasAnAuthorizer(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		p.authorizer, p.denied = kafkawire.ErrClusterAuthorizationFailed, "group-777"
 		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))

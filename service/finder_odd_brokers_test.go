@@ -30,7 +30,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// grace is how far a call may overrun its time limit in simulated time.
+// grace is how much longer than expected a call may take, in the tests that use simulated time.
 const grace = 250 * time.Millisecond
 
 // An environment holds the network and the timeouts for a test of odd brokers, which are the slow, broken or hostile
@@ -345,7 +345,7 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down()
 	before := countOpenFiles(t)
 	t.Run("not hostile", func(t *testing.T) { tryOnSockets(t, false, 64) })
-	// Hostile brokers send responses of several megabytes, and a deadline can't interrupt decoding. So only 4 of these
+	// Some hostile brokers send responses of several megabytes, and a deadline can't interrupt decoding. So only 4 of these
 	// cases run at a time. With dozens, calls would overrun their time limit just for lack of CPU.
 	t.Run("hostile", func(t *testing.T) { tryOnSockets(t, true, 4) })
 	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")

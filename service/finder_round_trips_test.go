@@ -129,9 +129,9 @@ func TestLookupOfManyKeysNeedsFewRoundTripsEvenWithOneKeyPerRequest(t *testing.T
 func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the expected duration of a call. The Finder should give the slow broker only 4 keys per batch, which is
-		// the minimum. At 100 ms per key, such a batch takes 400 ms, plus one round trip. An even split would fail the test:
-		// 100 keys on 12 connections (4 per broker) means 9 keys per batch, or 900 ms.
+		// usualTime is the expected duration of a call, which has to wait for the slow broker's batch. That batch should have
+		// the minimum size of 4 keys. Splitting 100 keys evenly over the pool's 12 connections would give the batch 9 keys,
+		// and fail the test.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 

@@ -206,7 +206,7 @@ var harmlessChanges = map[string]func(*link){
 	"a reassignment starts and ends": reportChange(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
 }
 
-// verdictCalls maps each command that gives a verdict to a function that runs it and returns the reasons for a negative
+// verdictCalls holds one function per command. Each function runs its command, and returns the reasons for a negative
 // verdict. "is-whole" judges the cluster's health. "ok-to-stop" and "partitions" judge whether broker 1 is safe to stop.
 var verdictCalls = map[string]func(context.Context, *CoordinatorService, *durationpb.Duration) ([]*coordsvcv1.StopReason, error){
 	"ok-to-stop": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {

@@ -32,7 +32,7 @@ func TestReadOnlyLookupCreatesNoTopic(t *testing.T) {
 	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a FindCoordinator request would make the broker create the topic")
 }
 
-func TestReadOnlyLookupsSucceedAndCheckOnlyOnceThatTheOffsetsTopicExists(t *testing.T) {
+func TestReadOnlyLookupsRememberThatTheOffsetsTopicExists(t *testing.T) {
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{Name: "__consumer_offsets", Partitions: make([]kafkawire.MetadataPartition, 1)})
 	for range 3 {
 		found, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", ReadOnly: true})
