@@ -209,7 +209,7 @@ func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, 
 
 // The test creates __consumer_offsets by hand, with 10 partitions instead of the configured 50. Until the broker
 // restarts, it still hashes groups to 50 partitions, so explain reports PARTITIONS_CHANGED for some groups.
-func TestKafkaExplainDetectsAnOffsetsTopicWithTheWrongPartitionCount(t *testing.T) {
+func TestKafkaWrongPartitionCountOfTheOffsetsTopicIsReportedByExplain(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Properties: map[string]string{"offsets.topic.replication.factor": "3"}})

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedLinks is the file that lists every link from a released binary, alert or chart into the manual.
+// releasedLinks is the file that lists every URL of the manual that a released binary, alert or Helm chart uses.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)

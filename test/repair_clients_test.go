@@ -148,7 +148,7 @@ func (o operator) endOffset(topic string) int64 {
 	return resp.Topics[0].Partitions[0].Offset
 }
 
-// logOf returns the values of all records in a topic's first partition.
+// logOf returns the values of all records in a topic, which must have exactly one partition.
 func (o operator) logOf(topic string) (values []string) {
 	o.t.Helper()
 	var end int64
