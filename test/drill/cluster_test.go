@@ -18,8 +18,8 @@ import (
 
 const (
 	brokers = 3
-	// partitions is the partition count of the topics that the drill writes to. It lets each broker lead two partitions of a
-	// topic, one on each of its disks.
+	// partitions is the partition count of the topics that the drill writes to. Each broker has two disks, so there are
+	// enough partitions for every disk to hold one leader.
 	partitions = 2 * brokers
 
 	dedicatedController = 9 // the node id of the dedicated controller

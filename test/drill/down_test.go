@@ -92,8 +92,8 @@ func (r *round) looksDown(id int32, by caller) bool {
 // addressIsHidden reports whether coordsvc has no way to learn the address of a broker that Kafka has dropped from
 // Metadata.
 func (r *round) addressIsHidden(id int32, by caller) bool {
-	// Before Kafka 4, no broker reports the address of a broker that is missing from Metadata. The long-running service
-	// remembers the address, but a new CLI process knows it only if it is the bootstrap address.
+	// Before Kafka 4, the cluster doesn't reveal the address of a broker that is missing from Metadata. The long-running
+	// service remembers that address, but a new CLI process knows only the address of its bootstrap broker.
 	return by == terminal && !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
 }
 

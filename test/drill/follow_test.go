@@ -12,7 +12,7 @@ import (
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
 // canFollow reports whether the drill can carry out this step of coordsvc's advice. The step must start or restart nodes,
-// or let a broker finish starting. Also, every injected fault must be of a kind that a single action can repair.
+// or let a broker finish starting. Also, each injected fault must be simple enough to repair with a single action.
 func (r *run) canFollow(advisedStep step) bool {
 	// A single action, such as starting a broker, can repair each of these faults.
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}

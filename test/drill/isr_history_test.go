@@ -27,8 +27,8 @@ type isrHistory []isrSample
 // shrunkFor returns how long the ISR had held only the leader, as of queryTime. For example, if the ISR shrinks to the
 // leader at 12:00:05 and stays that way, the result for a queryTime of 12:00:08 is 3 seconds.
 func (h isrHistory) shrunkFor(queryTime time.Time) (age time.Duration) {
-	// The ISR may have grown again between two samples. So start at the first sample at or after queryTime, which must
-	// confirm that the ISR is still shrunk. Then walk back through the earlier samples to find out when it shrank.
+	// A sample from before queryTime can't show that the ISR was still shrunk at queryTime. So start at the first sample
+	// from queryTime or later, and walk back for as long as the samples show a shrunk ISR.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(queryTime) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, queryTime.Sub(h[i].received))

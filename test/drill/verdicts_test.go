@@ -107,8 +107,9 @@ func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) 
 	}
 }
 
-// noteVerdict checks the answer of ok-to-stop for broker b. It returns an error if the verdict differs from the one that a
-// cluster without faults would get. [run.askInState] then decides whether an injected fault explains the difference.
+// noteVerdict checks the answer of ok-to-stop for broker b, and saves it if it is SAFE. It returns an error unless a
+// healthy cluster would get the same verdict. [run.askInState] then decides whether an injected fault explains the
+// difference.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
