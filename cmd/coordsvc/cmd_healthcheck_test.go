@@ -1,12 +1,16 @@
 package main
 
 import (
+	"context"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 func TestHealthcheckReportsLivenessAndReadiness(t *testing.T) {
@@ -29,6 +33,23 @@ func TestHealthcheckReportsLivenessAndReadiness(t *testing.T) {
 	}.run(t))
 	require.Equal(t, outcome{exitFailed, "", "coordsvc: http://" + address + `/readyz answered 503 Service Unavailable: {"status":"not ready"}` + "\n"},
 		coordsvc(t, "healthcheck", "--ready", "--admin-address", address))
+}
+
+func TestHealthcheckDoesNotBlameTheServiceForCtrlC(t *testing.T) {
+	ctx, pressCtrlC := context.WithCancel(t.Context())
+	defer pressCtrlC()
+	admin := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		pressCtrlC()
+		<-r.Context().Done()
+	}))
+	t.Cleanup(admin.Close)
+	args := []string{"coordsvc", "healthcheck", "--timeout=1m", "--admin-address", admin.Listener.Addr().String()}
+	var output strings.Builder
+
+	code := run(ctx, args, streams{strings.NewReader(""), &output, &output}, nil, app.Network{})
+
+	require.Equal(t, exitInterrupted, code)
+	require.Empty(t, output.String())
 }
 
 func TestHealthcheckEscapesControlCharactersInTheResponse(t *testing.T) {
