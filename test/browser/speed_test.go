@@ -49,6 +49,39 @@ func (b *tab) timed(script string) (times loadTimes) {
 	return times
 }
 
+func (b *tab) timedVisit(path string) loadTimes {
+	return b.timed(fmt.Sprintf("location = %q", b.root+path))
+}
+
+// A timedScreen is a page whose speed the test measures. Its load function expects the tab to show the start page.
+type timedScreen struct {
+	name string
+	load func() loadTimes
+}
+
+// timedScreens returns the pages to measure. The first is just a line of text, which shows how much time the browser needs
+// for any page.
+//
+// The screens "start", "brokers" and "stop-not-safe" show a cluster with lagging replicas. Their times include a pause of
+// at least 100 ms, after which coordsvc checks whether those replicas have caught up.
+func (b *tab) timedScreens() []timedScreen {
+	at := func(name, path string) timedScreen {
+		return timedScreen{name, func() loadTimes { return b.timedVisit(path) }}
+	}
+	submit500Keys := func() loadTimes {
+		eval[bool](b, fmt.Sprintf("keys.value = %q; new Promise((done) => requestAnimationFrame(() => requestIdleCallback(() => done(true))))",
+			strings.Join(democluster.Names(500), "\n")))
+		return b.timed("question.submit()")
+	}
+
+	screens := []timedScreen{at("a line of text", "/nothing")}
+	for _, name := range []string{"start", "find", "explain", "brokers", "stop-not-safe", "brokers-30", "stop-safe", "keys-30"} {
+		screens = append(screens, at(name, "/console/"+views[name]))
+	}
+
+	return append(screens, at("keys-500", "/console/keys?cluster=prod-us"), timedScreen{"find-500", submit500Keys})
+}
+
 // The test prints how long the console's pages take to load. The machine may be busy, so the test fails only if even the
 // fastest load of a page takes three times as long as the target.
 func TestConsoleScreensLoadQuickly(t *testing.T) {
@@ -61,28 +94,26 @@ func TestConsoleScreensLoadQuickly(t *testing.T) {
 	call(b, dom.Disable, cdp.Empty{})
 	call(b, network.Disable, cdp.Empty{})
 
-	visit := func(path string) loadTimes { return b.timed(fmt.Sprintf("location = %q", b.root+path)) }
-	measure := func(name string, load func() loadTimes) {
-		var first, whole []float64
-		for range loads {
-			visit("/console/lookup?cluster=prod-us")
-			times := load()
-			first, whole = append(first, times.First), append(whole, times.Whole)
+	// Load each screen once per round, so that its loads are spread over the whole test. Otherwise, a few busy seconds, such
+	// as those in which Chromium finishes starting, could slow down all loads of one screen.
+	screens := b.timedScreens()
+	first, whole := map[string][]float64{}, map[string][]float64{}
+	for range loads {
+		for _, screen := range screens {
+			b.timedVisit("/console/lookup?cluster=prod-us")
+			times := screen.load()
+			first[screen.name] = append(first[screen.name], times.First)
+			whole[screen.name] = append(whole[screen.name], times.Whole)
 		}
+	}
+
+	for _, screen := range screens {
+		first, whole := first[screen.name], whole[screen.name]
 		slices.Sort(first)
 		slices.Sort(whole)
-		t.Logf("%s, medians: first paint %.0f ms, whole page %.0f ms", name, first[loads/2], whole[loads/2])
-		assert.Less(t, first[0], 3*firstTarget, name)
-		assert.Less(t, whole[0], 3*wholeTarget, name)
+		t.Logf("%s, medians: first paint %.0f ms, whole page %.0f ms; fastest: %.0f ms, %.0f ms",
+			screen.name, first[loads/2], whole[loads/2], first[0], whole[0])
+		assert.Less(t, first[0], 3*firstTarget, screen.name)
+		assert.Less(t, whole[0], 3*wholeTarget, screen.name)
 	}
-	measure("a line of text", func() loadTimes { return visit("/nothing") })
-	for _, name := range []string{"start", "find", "explain", "brokers", "stop-not-safe", "brokers-30", "stop-safe", "keys-30"} {
-		measure(name, func() loadTimes { return visit("/console/" + views[name]) })
-	}
-	measure("keys-500", func() loadTimes { return visit("/console/keys?cluster=prod-us") })
-	measure("find-500", func() loadTimes {
-		eval[bool](b, fmt.Sprintf("keys.value = %q; new Promise((done) => requestAnimationFrame(() => requestIdleCallback(() => done(true))))",
-			strings.Join(democluster.Names(500), "\n")))
-		return b.timed("question.submit()")
-	})
 }
