@@ -53,7 +53,8 @@ func (b *tab) timedVisit(path string) loadTimes {
 	return b.timed(fmt.Sprintf("location = %q", b.root+path))
 }
 
-// A timedScreen is a page whose speed the test measures. Its load function expects the tab to show the start page.
+// A timedScreen is a page whose speed the test measures. Before each load, the test opens a page with an empty lookup
+// form, which the screen "find-500" fills in and submits.
 type timedScreen struct {
 	name string
 	load func() loadTimes
@@ -111,8 +112,8 @@ func TestConsoleScreensLoadQuickly(t *testing.T) {
 		first, whole := first[screen.name], whole[screen.name]
 		slices.Sort(first)
 		slices.Sort(whole)
-		t.Logf("%s, medians: first paint %.0f ms, whole page %.0f ms; fastest: %.0f ms, %.0f ms",
-			screen.name, first[loads/2], whole[loads/2], first[0], whole[0])
+		t.Logf("%s, medians: first paint %.0f ms (fastest %.0f), whole page %.0f ms (fastest %.0f)",
+			screen.name, first[loads/2], first[0], whole[loads/2], whole[0])
 		assert.Less(t, first[0], 3*firstTarget, screen.name)
 		assert.Less(t, whole[0], 3*wholeTarget, screen.name)
 	}
