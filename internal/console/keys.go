@@ -131,8 +131,8 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also stores the
-// page number and the navigation links in the answer.
+// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also adds the
+// navigation links to the answer and, if there are several pages, a sentence such as "Page 2 of 5, sorted by name."
 func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))
