@@ -170,7 +170,8 @@ func Fault(err error) *Error {
 }
 
 // Doubt returns a hint for the caller to add to an error about an unexpected HTTP status code. The hint says that a proxy
-// may have answered in place of the server. It is "" unless the target is a plain http:// URL that uses a proxy.
+// may have answered in place of the server, or, for HTTP 407, that the proxy refused the request. It is "" unless the
+// target is a plain http:// URL that uses a proxy.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
