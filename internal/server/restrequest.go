@@ -55,7 +55,8 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 
 // releasePermitEarly releases a call's [permit] without waiting for the response to be written. Use it when the call has
 // failed with RESOURCE_EXHAUSTED. If refused calls counted as in flight until their responses were written, a client that
-// keeps retrying could fill the limit on calls in flight, and lock out other clients.
+// keeps retrying could fill the limit on calls in flight, and lock out other clients. For a console page,
+// releasePermitEarly does nothing.
 func (c *restCall) releasePermitEarly() {
 	// All API calls of a console page share one permit, and the page may make more calls after one has failed. Those calls
 	// still need the permit, so a page keeps it until its HTTP request ends.
