@@ -177,7 +177,8 @@ func (ch scrape) collectBrokers(all []pool.BrokerStatus) {
 }
 
 // countBrokers counts the reachable and unreachable brokers. Entries with the same node id count as one broker. A
-// bootstrap address without a node id, such as a load balancer, can count only if no broker with a known id is reachable.
+// bootstrap address without a node id, such as a load balancer, is ignored as long as a broker with a known id is
+// reachable.
 func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 	isReachable := map[int32]bool{}
 	workingAddresses := 0
