@@ -59,7 +59,7 @@ func With(ctx context.Context, r *Record) context.Context {
 	return context.WithValue(ctx, recordKey{}, r)
 }
 
-// Of returns the record of a context, or nil.
+// Of returns the [Record] stored in ctx, or nil if there is none.
 func Of(ctx context.Context) *Record {
 	r, _ := ctx.Value(recordKey{}).(*Record)
 	return r
