@@ -146,9 +146,9 @@ const null = -1
 // null, and is returned as -1.
 func (r *reader) compactLength(field string) int64 { return int64(r.uvarint(field)) - 1 }
 
-// shortLength is the fast path for reading the length of a string or an array in a flexible version. The argument
-// "size" is the smallest wire size of an element, or 1 for a string. If the length n takes a single byte and at least
-// n*size bytes follow it, shortLength returns n. Otherwise it reads nothing, and ok is false.
+// shortLength is the fast path for reading the length of a string or an array in a flexible version. The argument "size"
+// is the smallest wire size of an element, or 1 for a string. If the length n takes a single byte and at least n*size
+// bytes follow it, shortLength returns n, which is -1 for null. Otherwise it reads nothing, and ok is false.
 func (r *reader) shortLength(size int) (n int, ok bool) {
 	if !r.flexible || r.off >= len(r.src) {
 		return 0, false
