@@ -60,7 +60,8 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
 	c.mu.Unlock()
-	// Wait only for the first comparison of these addresses. The pool repeats it later in the background.
+	// The pool compares suspect addresses again and again in the background. Wait only until the first comparison has
+	// finished.
 	k.wait(ctx)
 }
 

@@ -30,7 +30,8 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 //     100 to 199, and so on.
 //   - Preemption: the pool may abort a low-priority request to free a connection for an ordinary caller. This happens
 //     only if low-priority callers or the pool itself hold all of the broker's connections. The ordinary caller first
-//     waits half a second, or AcquireTimeout if shorter. The aborted request fails with an error of kind [Exhausted].
+//     waits half a second. If AcquireTimeout is shorter, the pool aborts the request when that caller times out, so only
+//     later callers benefit. The aborted request fails with an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
