@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// maxInFlight limits the total bytes of pipelined requests, to prevent a deadlock. A broker reads no request until it has
-// written its response, and the client reads no response until it has written its requests. So the requests must fit into
-// the kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may
-// exceed the limit, because the broker reads all of it before responding.
+// maxInFlight limits the total bytes of pipelined requests, to prevent a deadlock. A broker doesn't read the next request
+// until it has written the previous response, and the client doesn't read responses while it is writing requests. So the
+// requests must fit into the kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB).
+// A single request may exceed the limit, because the broker reads all of it before responding.
 const maxInFlight = 64 << 10
 
 // exchange holds the progress of one call of [Conn.Exchange].
