@@ -34,8 +34,8 @@ type ClusterHealth struct {
 	DiskFailed map[int32]bool
 }
 
-// A healthSnapshot holds the health of the internal topics and of the cluster, as WatchKeyPartitions read it at one time.
-// It is zero if the read failed, or if the result may be stale or may describe another cluster.
+// A healthSnapshot is the result of one read by WatchKeyPartitions: the health of the internal topics and of the cluster.
+// It is the zero value if the read failed, or if its data might be stale or from another cluster.
 type healthSnapshot struct {
 	partitions []KeyPartitions
 	health     ClusterHealth
