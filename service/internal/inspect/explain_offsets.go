@@ -84,9 +84,8 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
 // fetchOffsets sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open
-// transaction. It calls blockedOffset for each partition in a response. That callback returns an offset and true if the
-// partition looks blocked. The offset is then stored in h, so that a later check can tell whether the group has
-// advanced.
+// transaction. The callback blockedOffset decides whether a partition in a response looks blocked. fetchOffsets remembers
+// the offsets of the blocked partitions, so that a later check can tell whether the group has advanced.
 func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	blockedOffset func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

@@ -132,9 +132,9 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// The broker is probably down if even the Metadata request failed, or if it already timed out earlier in this call.
-		// Record its default min.insync.replicas as unknown, and let package verdict decide whether that matters (see
-		// [Facts.Unread]).
+		// The broker is probably down if even the Metadata request failed, or if the config request failed and the broker had
+		// already missed this call's roll call. Record its default min.insync.replicas as unknown, and let package verdict
+		// decide whether that matters (see [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}
