@@ -95,8 +95,8 @@ func (s *Stop) concernedBrokers() []int32 {
 	return s.Brokers
 }
 
-// hiddenTopics returns the topics that ACLs hide from coordsvc, and that are on a stopping broker (for is-whole, on any
-// broker).
+// hiddenTopics returns the topics that ACLs hide from coordsvc. It considers only topics with a replica on a broker that
+// the user wants to stop. For the is-whole command, it considers all brokers.
 func (s *Stop) hiddenTopics() (topics []string) {
 	for _, node := range s.concernedBrokers() {
 		topics = append(topics, s.facts.Visibility[node].Hidden...)

@@ -62,9 +62,9 @@ func hasFixableCause(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns a [doubt] for each internal topic whose partition count coordsvc could not check for a change,
-// because a request failed or an ACL is missing. A failed request makes the verdict Unknown. A missing ACL is only
-// mentioned in the message.
+// resizeDoubts returns a [doubt] for each internal topic that coordsvc could not check for added partitions, if the cause
+// is a failed request or a missing ACL. A failed request makes the verdict Unknown. A missing ACL is only mentioned in the
+// message.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), hasFixableCause) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})
