@@ -10,10 +10,10 @@
 // clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
 // can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Some seeds cause a transient fault, such as a quick restart of a broker. With unlucky timing, such a fault tests nothing
-// (see the last section). So the drill repeats the fault until its timing has been right REPEATS times. For example, "make
-// drill SEEDS=24 REPEATS=20" runs seed 24, which restarts a broker, until 20 restarts have had the right timing. This
-// table gives a seed for each transient fault and Kafka version:
+// Some seeds cause a transient fault, such as a quick restart of a broker. Such a fault tests nothing if, for example, the
+// cluster recovers too soon. So the drill repeats the fault until REPEATS attempts have been conclusive (see the last
+// section). For example, "make drill SEEDS=24 REPEATS=20" runs seed 24, which restarts a broker, until 20 restarts have
+// been conclusive. This table gives a seed for each transient fault and Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -77,7 +77,7 @@
 // may have computed its answer just before.
 //
 // With unlucky timing, a transient fault tests nothing. For example, the follower may catch up before the stalled calls
-// end. SAFE is then a correct answer. So a repetition counts toward REPEATS only if both of these hold:
+// end. SAFE is then a correct answer. So an attempt is conclusive only if both of these hold:
 //   - ok-to-stop and is-whole answered SAFE and "healthy" before the fault, and again after the repair.
 //   - When each stalled call ended, the leader had been alone in the ISR for at least one second.
 package drill
