@@ -79,7 +79,8 @@ var (
 	waiting   = regexp.MustCompile(`<p class="waiting".*?</p>`) // the notice that a page shows while Kafka is slow
 )
 
-// text returns the text of the page without HTML tags, with single spaces between the words.
+// text returns the text of the page without HTML tags, with single spaces between the words. It omits the notice that a
+// page shows while it waits for Kafka.
 func (r reply) text() string {
 	page := waiting.ReplaceAllString(r.html, "")
 	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(inlineTag.ReplaceAllString(page, ""), " "))), " ")
