@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// gRPC sends a status in HTTP/2 trailers, whose size is limited. fitTrailers must shorten random statuses to fit, even
-// non-ASCII ones, and keep the status code, the ErrorInfo reason and the number of error details.
+// gRPC sends a status in HTTP/2 trailers, whose size is limited. The test generates random statuses, some with non-ASCII
+// text. fitTrailers must make each one fit, but keep its code, its ErrorInfo reason and the number of its details.
 func TestStatusesFitTrailers(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
