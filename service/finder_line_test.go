@@ -107,7 +107,7 @@ func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 
 // Keys stay queued for as long as no connection is free. If their calls time out meanwhile, the keys must not pile up in
 // memory.
-func TestKeysWaitingForAConnectionAreDroppedWhenTheirCallersGiveUp(t *testing.T) {
+func TestQueuedLookupKeyIsDroppedWhenItsLastCallerGivesUp(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	first, second := newCall(t.Context(), []string{"a", "b"}), newCall(t.Context(), []string{"b", "c"})
 	require.True(t, f.begin(p, first))

@@ -300,7 +300,8 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 	return errors.Join(wrong...)
 }
 
-// checkListBrokers checks that ListBrokers returns a valid response, whatever the misbehaving broker has sent.
+// checkListBrokers checks that ListBrokers succeeds and that its response can be marshaled, whatever the misbehaving
+// broker has sent.
 func (r *oddRig) checkListBrokers() error {
 	resp, err := r.service.ListBrokers(context.Background(), &coordsvcv1.ListBrokersRequest{})
 	if err != nil {

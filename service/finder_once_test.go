@@ -57,7 +57,7 @@ func TestExplainRetriesAfterAnInvalidResponse(t *testing.T) {
 
 // The broker sends an invalid response to the first request, and no response to the retry. The explanation must report the
 // invalid response, instead of saying that Kafka didn't respond.
-func TestExplainReportsAnInvalidBrokerResponseEvenIfTheRetryGoesUnanswered(t *testing.T) {
+func TestExplainReportsAnInvalidBrokerResponseEvenIfALaterAttemptTimesOut(t *testing.T) {
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{
 		Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}},
 	})

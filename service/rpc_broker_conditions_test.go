@@ -351,7 +351,7 @@ func TestListBrokersReportsTheSameBrokerStatesAsTheClusterHealthCheck(t *testing
 	}
 }
 
-func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
+func TestListBrokersReturnsWithinSecondsIfMetadataRequestsHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)

@@ -98,7 +98,7 @@ func TestExplainGivesAdviceForUnassignedPartitions(t *testing.T) {
 	}
 }
 
-func TestExplainSaysThatItSkippedSomeTopicsIfAGroupHasOver100(t *testing.T) {
+func TestExplainReportsAnIncompleteCheckIfAGroupHasMoreThan100Topics(t *testing.T) {
 	for count, gaps := range map[int]int{100: 0, 101: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			layout := classicGroupOf(map[string]int32{"sales": 2}, func(g *kafkawire.DescribedGroup) {

@@ -16,7 +16,7 @@ import (
 // If a broker doesn't answer the requests of an IsWhole call, the result must say that the broker may be hung. That holds
 // even if a response to an earlier request makes it look alive. Here, broker 2 sends such a response just before it hangs,
 // and the response arrives only after the call has begun.
-func TestClusterHealthCheckFailsIfABrokerHasJustStoppedResponding(t *testing.T) {
+func TestClusterIsNotReportedHealthyIfABrokerHasJustStoppedResponding(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)
