@@ -169,7 +169,8 @@ func TestExplainAcceptsTheEmptyStringAsATransactionalID(t *testing.T) {
 }
 
 // While a partition's leader changes, FindCoordinator can briefly return COORDINATOR_NOT_AVAILABLE although Metadata names
-// a leader. Explain must not mistake this for a changed partition count, which can cause the same symptom.
+// a leader. The same symptom can appear after someone adds partitions to __consumer_offsets. Explain must not report that
+// cause if a retry succeeds.
 func TestExplainToleratesABrieflyUnavailableCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

@@ -66,7 +66,7 @@ func TestMemorySavingMetadataDecoderReturnsTheSameTopicsAsTheRegularOne(t *testi
 
 // Decoding a Metadata response into the compact form must not need more memory than [reads.Memory] estimates for it. The
 // test uses topics with one partition and one replica, because they need the most memory per byte of the response.
-func TestMemorySavingMetadataDecoderAllocatesLittle(t *testing.T) {
+func TestDecodingMetadataIntoTheCompactFormAllocatesLittle(t *testing.T) {
 	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {
 			partition := kafkawire.MetadataPartition{Replicas: []int32{1}, ISR: []int32{1}}

@@ -277,7 +277,7 @@ func gapTexts(gaps []Gap) (list []string) {
 	return list
 }
 
-func TestGroupIsNotCountedIfTheBrokerListingItDoesNotLeadItsPartition(t *testing.T) {
+func TestGroupsListedByABrokerThatIsNotTheirCoordinatorAreNotCounted(t *testing.T) {
 	s := newFakeCluster(t)
 	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
