@@ -186,7 +186,7 @@ func (r *probeRun) requirePasses() {
 }
 
 // requireWaitsFor waits until the text has appeared in the log the given number of times, counting from now. It fails the
-// test if the probe ends before that.
+// test if the probe ends first, or if the wait takes longer than probeEventTimeout.
 func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
 	r.t.Helper()
 	want := log.count(text) + times

@@ -48,8 +48,8 @@ func TestLinksIntoTheManual(t *testing.T) {
 	}
 }
 
-// shippedLinks returns the links into the manual from all files of a checkout that end up in a release: the binary's
-// sources, the alerts, the chart and the packages.
+// shippedLinks returns every link to the manual that it finds in the files of a release: the binary's sources and the
+// deploy directory, which holds the alerts and the Helm chart, for example.
 func shippedLinks(t *testing.T, checkout string) (links []string) {
 	t.Helper()
 	for _, dir := range []string{"api", "cmd", "deploy", "internal", "kafkawire", "pool", "service"} {

@@ -324,9 +324,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain elects another leader for "orders", to check that the repair commands still find where the log was
-// truncated. If the repair's election truncated it at offset 100, and this election begins a new leader epoch at offset
-// 300, they must find 100.
+// changeLeaderAgain elects another leader for "orders", after an earlier election has truncated its log. The repair
+// commands must still find the offset of that truncation. For example, if the log was truncated at offset 100, and the new
+// leader's epoch begins at 300, the commands must report 100.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
