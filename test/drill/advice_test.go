@@ -99,8 +99,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 // objectionToStart returns why coordsvc's advice to start a broker is wrong, or "" if the advice is acceptable. For
 // example, no broker can start while the dedicated controller is down.
 func (r *round) objectionToStart(b diagnosis) string {
-	// While ZooKeeper is down, advice to start a broker is wrong. But coordsvc may not have noticed the outage. So reject
-	// the advice only if the diagnosis mentions ZooKeeper, which shows that coordsvc suspected the outage.
+	// A broker can't start while ZooKeeper is down, but coordsvc can't always detect that outage. So the advice counts as a
+	// mistake only if coordsvc's own diagnosis mentions ZooKeeper.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:

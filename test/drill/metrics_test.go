@@ -24,7 +24,7 @@ const (
 	diskMetric       = "coordsvc_broker_disk_failed"
 )
 
-// failingStates are the values of partitionsMetric's "state" label that fire an alert.
+// failingStates are the values of partitionsMetric's "state" label for which the alert rules report a failing partition.
 var failingStates = []string{"no_coordinator", "commits_fail", "not_served"}
 
 // A scrape is the text of one response from the service's /metrics endpoint.
