@@ -132,7 +132,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 }
 
 // paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also adds the
-// navigation links to the answer and, if there are several pages, a sentence such as "Page 2 of 5, sorted by name."
+// navigation links to the answer and, if there are several pages, a sentence such as "Page 2 of 5, sorted by name".
 func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))
