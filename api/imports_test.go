@@ -18,7 +18,7 @@ func goList(t *testing.T, args ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
 }
 
-// This test also checks the client's _test.go files. If they imported testify, for example, "go mod tidy" would add it to
+// This test also checks the client's test files. If they imported testify, for example, "go mod tidy" would add it to
 // the go.sum of every program that uses the client.
 func TestGoClientDependsOnlyOnGRPCAndProtobuf(t *testing.T) {
 	const own = "github.com/coordsvc/coordsvc"
