@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"context"
 	"log"
 	"log/slog"
 	"strings"
@@ -19,9 +18,8 @@ type httpErrors struct {
 	handshakes *handshakeLog
 }
 
-// Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog, and other problems of a single client are
-// logged at debug level. A failure to accept connections is a warning, because file descriptors have probably run out.
-// These warnings can't flood the log, because net/http pauses for up to a second after each such failure.
+// Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog. All other lines are logged at debug
+// level, because they are about a single client, or repeat the warning of [loggedListener].
 func (e httpErrors) Write(line []byte) (int, error) {
 	text := string(bytes.TrimSpace(line))
 	if failure, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok && e.handshakes != nil {
@@ -29,10 +27,7 @@ func (e httpErrors) Write(line []byte) (int, error) {
 		e.handshakes.failed("REST", peer, reason)
 		return len(line), nil
 	}
-	level := slog.LevelDebug
-	if strings.Contains(text, "Accept error") {
-		level = slog.LevelWarn
-	}
-	e.logger.Log(context.Background(), level, text)
+
+	e.logger.Debug(text)
 	return len(line), nil
 }

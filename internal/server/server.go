@@ -291,7 +291,7 @@ func (s *Server) Listen() error {
 			}
 			return fmt.Errorf("cannot listen for %s on %q (setting %s): %w%s", p.name, p.address, p.setting, err, hint)
 		}
-		*p.listener = l
+		*p.listener = &loggedListener{Listener: l, logger: s.logger}
 	}
 
 	for _, p := range ports {
