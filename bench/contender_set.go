@@ -66,8 +66,8 @@ func (set *contenderSet) coordsvcWith(env []string, name string, connections int
 	return set.overGRPC(x, connections, nil)
 }
 
-// overGRPC connects x to its server's gRPC port and adds x to the set. If the argument want is not nil, it counts as
-// the correct answer for any key, because the no-op service always returns the same coordinator.
+// overGRPC connects x to its server's gRPC port and adds x to the set. If x is the no-op service, which returns the same
+// coordinator for every key, pass that coordinator as want, so that it counts as correct. Otherwise pass nil.
 func (set *contenderSet) overGRPC(x *contender, connections int, want *coordinator) *contender {
 	ask, stop, err := grpcAsker(x.server.grpc, connections, want)
 	x.ask = ask

@@ -132,7 +132,7 @@ func (c *cluster) meter(x *contender) (figures, error) {
 	return f, nil
 }
 
-// drive runs the callers of the load, and returns how long each call took.
+// drive sends calls to x from l.callers goroutines for about l.duration, and returns how long each call took.
 func (x *contender) drive(l load, keys *keyset) ([]time.Duration, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), l.duration+gracePeriod)
 	defer cancel()
