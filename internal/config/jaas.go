@@ -44,8 +44,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file sets security.protocol, it has already decided whether to use SASL, so the JAAS file must not
-	// turn on GSSAPI. Any value of security.protocol sets kafka.tls.enabled to true or false, so test whether that is set.
+	// If the properties file sets security.protocol, that property decides whether to use SASL, so ignore the JAAS file's
+	// mechanism (GSSAPI). To detect security.protocol, look at kafka.tls.enabled, which every protocol sets to true or
+	// false.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)
