@@ -66,8 +66,8 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	return err
 }
 
-// lines returns the lines of text that are not blank. It keeps spaces around a key, because Kafka treats them as part of
-// the key.
+// lines returns the lines of text that are not blank. Each line is a key, so it is not trimmed: Kafka treats surrounding
+// spaces as part of the key.
 func lines(text string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), func(r rune) bool { return r == '\n' || r == '\r' }) {
