@@ -31,7 +31,8 @@ const askAgainAfter = 10 * time.Minute
 // failed. It applies to failures that may be temporary, such as REQUEST_TIMED_OUT.
 const checkAgainAfter = 30 * time.Second
 
-// unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
+// If a Kafka or Redpanda broker is asked for another broker's configs, it returns an error that contains its own id.
+// unexpectedID extracts that id.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if the pool can't tell. It normally remembers

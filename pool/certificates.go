@@ -22,9 +22,10 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates finds brokers whose open connections still work, but whose certificate would make a new one fail. If a
-// broker's last known certificate has expired or was rejected, it dials the broker once, to see whether the broker has a
-// new certificate. The result maps node ids to verification errors, and leaves out timeouts and other dial errors.
+// CheckCertificates finds brokers whose open connections still work, but where a new connection would fail to verify the
+// broker's certificate. If a broker's last known certificate has expired or was rejected, the pool dials that broker once,
+// to see whether the certificate has been replaced. The result maps node ids to verification errors, and leaves out
+// timeouts and other dial errors.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()
 	for _, h := range handshakes {

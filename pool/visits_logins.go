@@ -21,9 +21,9 @@ const (
 	// firstLoginPause is the wait after the broker first refuses a login at an address where logins used to work. It is
 	// short, because the refusal may end soon: a newly rotated password may just not have reached Kafka yet.
 	firstLoginPause = 2 * time.Minute
-	// secondLoginPause is the wait after the second refused login. Other coordsvc instances may be failing with the same
-	// account, and together they could reach the five failures that lock it. So the pause outlasts the 30 minutes after
-	// which the count is reset.
+	// secondLoginPause is the wait after the second refused login. A typical lockout policy forgets failed logins after 30
+	// minutes, so this pause is a little longer. Otherwise, several coordsvc instances that share an account could together
+	// lock it.
 	secondLoginPause = 32 * time.Minute
 	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool
 	// waits this long in three cases (see [logins.beginPause]):
