@@ -123,9 +123,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding releases the calls that are waiting behind the lookup l. While l is retried in isolation, new calls for its
-// key are held back (see [pending.isolate]). stopHolding queues an ordinary lookup for those calls. Call it whenever l
-// won't be retried in isolation again, or the calls would be stranded. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back. Those calls ask for the same key
+// as l, and arrived while l was being retried as a suspect. Call stopHolding whenever l won't be retried as a suspect
+// again, or those calls would never get an answer. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false

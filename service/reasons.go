@@ -91,8 +91,8 @@ var ownRows = []Contract{
 		Do:       "report it as a bug, and include coordsvc's log from that time"},
 }
 
-// kafkaRows describes the Kafka error codes that have their own text or status. Any other code takes its name and
-// retriability from Kafka's table of errors, and fails with gRPC status UNKNOWN or HTTP 500.
+// kafkaRows describes the Kafka error codes that have their own text or status. Any other code fails with gRPC status
+// UNKNOWN or HTTP 500. The name and retriability of every code come from Kafka's table of errors.
 var kafkaRows = []Contract{
 	{Code: kafkawire.ErrCoordinatorLoadInProgress, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "the coordinator is still loading its partition",

@@ -10,7 +10,8 @@ const minOvertime = time.Second
 
 // overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. One silent broker can
 // use up the whole timeout, which would leave no time to compute the verdict and recheck the cluster. The client in
-// package remote extends its own timeout accordingly.
+// package remote allows for this extra time. If the verdict must be computed again after the recheck, ListPartitions gets
+// the extra time a second time, and the other two RPCs get minOvertime more.
 func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
 // endOfOvertime returns the time by which a call that begins now should have its verdict. That is the call's timeout plus
