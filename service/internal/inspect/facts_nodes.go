@@ -14,7 +14,8 @@ import (
 )
 
 // Controllers returns the nodes that seem to be dedicated controllers. These are the quorum's voters and observers, except
-// for any that are brokers.
+// for any that are brokers. If the request for the fenced brokers failed, any observer may be a broker, so all observers
+// are left out.
 func (f *Facts) Controllers() []int32 {
 	return partitions.NodesOf(f.Quorum.Voters, f.Quorum.observers).Without(f.fenced).Where(func(node int32) bool { return !f.IsBroker(node) })
 }

@@ -87,8 +87,9 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 	}
 }
 
-// absence returns an Absence if the view's internal topic is missing or may be missing, and nil if the topic exists. The
-// view must have exactly one topic. See [Inspector.TopicAbsent].
+// absence checks whether the view's only topic, an internal topic, exists, and returns nil if it does. If ACLs hide the
+// topic, coordsvc needs other proof: a broker must coordinate one of the given keys, or list any key of that type. Without
+// such proof the topic may be missing, so the result is an Absence. See [Inspector.TopicAbsent].
 func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
 	topic := &view.Topics[0]
 	if topic.unconfirmed != nil {

@@ -31,9 +31,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses chooses more brokers to ask for their broker lists, once the call has read the view and the quorum's
-// state. If either shows a fault, such as a lagging voter, it chooses all listed brokers. Otherwise it chooses those
-// that plan.relevantBrokers returns, such as the replicas of a key's partition.
+// laterWitnesses chooses more brokers to check for stale metadata, after the call has read the view and the state of the
+// controller quorum. If there is a sign of a fault, such as a lagging voter, it chooses every broker in the view.
+// Otherwise it chooses the brokers that matter to the call, such as the replicas of a key's partition.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
