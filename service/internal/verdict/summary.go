@@ -200,7 +200,7 @@ const (
 	urgencyOfWait  = 3
 )
 
-// urgency returns a lower number for a reason that the operator must deal with earlier.
+// urgency ranks the reason r. The lower the number, the sooner the operator must deal with r.
 func (r Reason) urgency() int {
 	switch {
 	case r.Name == partitionsChangedName: // first, because other advice may lead to a restart, which would lose offsets
