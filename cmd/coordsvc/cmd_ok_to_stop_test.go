@@ -200,7 +200,7 @@ func TestOkToStopTableShowsWhatWouldHappenToThePartitions(t *testing.T) {
 	}, lines)
 }
 
-func TestCommandsReportAFailedDescribeQuorumOrAHiddenTopicOnlyOnce(t *testing.T) {
+func TestFailedDescribeQuorumAndHiddenTopicAreEachMentionedOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")

@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestRerunningACommandWithTheFlagsItSuggestsSuppressesTheProblem(t *testing.T) {
+func TestSuggestedIgnoreFlagRemovesTheProblemItWasSuggestedFor(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {

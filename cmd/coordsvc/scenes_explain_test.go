@@ -135,7 +135,7 @@ func TestConsoleExplainPageIsGreenOnlyIfTheGroupHasNoProblem(t *testing.T) {
 
 // The dead broker has already refused a connection, but the other brokers have not responded yet. The console must wait
 // for them, and not conclude that the whole cluster is down.
-func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
+func TestConsoleWaitsForSlowBrokersInsteadOfReportingTheClusterDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		held := make(chan struct{})

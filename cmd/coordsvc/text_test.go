@@ -225,7 +225,8 @@ func (c *textCheck) checkJSON(where, output string) {
 	}
 }
 
-// requireShown checks that the given fields appeared in the output. Otherwise the test could pass without printing anything.
+// requireShown checks that the given fields appeared in the output, and that some JSON output was checked too. Otherwise
+// the test could pass without printing anything.
 func (c *textCheck) requireShown(fields ...string) {
 	slices.Sort(c.shown)
 	require.Subset(c.t, slices.Compact(c.shown), fields)
