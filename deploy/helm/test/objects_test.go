@@ -202,7 +202,8 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 	}
 }
 
-// checkMounts checks that each mount refers to an existing volume, and that volume names and mount paths are unique.
+// checkMounts checks that each mount refers to an existing volume, and has a unique path and no subPath. Volume names must
+// be unique DNS labels.
 func checkMounts(t *testing.T, pod corev1.PodSpec) {
 	t.Helper()
 	volumes := map[string]bool{}
