@@ -120,7 +120,7 @@ func TestConsoleShowsWhichBrokersAreDownOrCutOffFromTheCluster(t *testing.T) {
 	}
 }
 
-func TestConsoleHighlightsChecksSkippedForLackOfPermission(t *testing.T) {
+func TestConsoleExpandsTheListOfSkippedChecksIfAPermissionIsMissing(t *testing.T) {
 	c := startAsOnCall(t)
 	for cluster, want := range map[string][]string{"staging": nil, "outage": {""}, "crashed": {""}, "hidden": {" open"}} {
 		require.Equal(t, want, c.get("lookup?cluster="+cluster).findAll(`<details class="fold unchecked"([^>]*)>`), cluster)
