@@ -37,7 +37,7 @@ type form struct {
 	request func(key string) (method, target, body string)
 }
 
-// forms lists the ways to put a key into a REST request.
+// forms lists the usual ways to put a key into a REST request.
 var forms = []form{
 	{"path", func(key string) (string, string, string) {
 		return "GET", "/v1/coordinators/SHARE/" + url.PathEscape(key), ""
