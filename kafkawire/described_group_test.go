@@ -83,6 +83,7 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 
 // groupsResponseToKmsg converts m, a response that describes groups, to the matching type of the kmsg library. kmsg's
 // groups and members have more fields than ours. The callback initStruct supplies the values for those extra fields.
+// Although m is a response, it can be passed as a Request, because the two interfaces have the same methods.
 func groupsResponseToKmsg(m Request, initStruct func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
