@@ -218,7 +218,7 @@ func TestPoolFollowsBrokersThatJoinAndLeaveTheCluster(t *testing.T) {
 	})
 }
 
-func TestFailedLookupTriggersAnImmediateMetadataRefresh(t *testing.T) {
+func TestFailedLookupTriggersAnEarlyMetadataRefresh(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {

@@ -168,7 +168,7 @@ func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *test
 	}
 }
 
-func TestAddressThatMovesToAnotherClusterIsDetectedEvenIfManyOthersAreDown(t *testing.T) {
+func TestPoolDetectsAMoveToAnotherClusterEvenIfMostBootstrapAddressesAreDown(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		for n := range 20 {
 			m.point(fmt.Sprint("retired-", n), dropsAddr)
@@ -223,7 +223,7 @@ func TestFlakyBootstrapAddressIsNotMistakenForAChangeOfCluster(t *testing.T) {
 	})
 }
 
-func TestPoolToleratesOneBootstrapAddressThatPointsToTheWrongCluster(t *testing.T) {
+func TestPoolReportsNoMoveWhileABootstrapAddressMayStillPointToTheOriginalCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
@@ -253,7 +253,7 @@ func TestPoolToleratesOneBootstrapAddressThatPointsToTheWrongCluster(t *testing.
 	}
 }
 
-func TestPoolStopsWarningOnceAllBootstrapAddressesLeadToItsClusterAgain(t *testing.T) {
+func TestMixedClustersProblemClearsWhenAllAddressesPointToTheOriginalCluster(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", refusesAddr)
