@@ -350,7 +350,7 @@ func TestSequentialLookupsMostlyAvoidASlowBroker(t *testing.T) {
 	})
 }
 
-// The pool prefers brokers with low latency, but a broker must not count as fast because it returns errors at once.
+// The pool prefers brokers with low latency. Quick error responses must not make a broker look fast.
 func TestBrokerThatFailsFastDoesNotAttractMoreLookups(t *testing.T) {
 	for _, code := range []kafkawire.ErrorCode{kafkawire.ErrUnknownServerError, kafkawire.ErrCoordinatorNotAvailable} {
 		t.Run(code.Name(), func(t *testing.T) {

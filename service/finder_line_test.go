@@ -73,8 +73,9 @@ func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 	require.Equal(t, []string{"long-0"}, n.takeKeys(most, "b:1"))
 }
 
-// The Finder suspects a key if the requests that contain it keep getting lost. It then limits the size of that key's batch
-// to [suspicion.atMost] keys. This test sets such limits by hand, and checks that the batches respect them.
+// If the requests that contain a key repeatedly get no valid response, the key may be the cause. The Finder then limits
+// the size of that key's next batch. This test sets such limits by hand, in the field atMost, and checks that the batches
+// respect them.
 func TestRepeatedlyFailingKeysAreLookedUpInSmallerBatches(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {

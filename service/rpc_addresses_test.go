@@ -116,9 +116,9 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
 
-		// Force coordsvc to identify the brokers through OffsetFetch, which succeeds only at a group's
-		// coordinator. To do so, deny access to broker configs, which would reveal the node id. Allow
-		// OffsetFetch only for groups with the given prefix.
+		// Deny access to broker configs, which would reveal the node id. coordsvc must then identify a broker by sending it
+		// OffsetFetch, which succeeds only at the group's coordinator. Deny OffsetFetch too, unless the group id starts with
+		// the argument `allowed`.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {

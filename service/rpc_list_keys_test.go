@@ -145,7 +145,7 @@ func TestLaterPagesOfListKeysReuseTheGroupListOfTheFirstPage(t *testing.T) {
 	require.Equal(t, []int{2, 2}, []int{first.readCount(), instances[1].readCount()})
 }
 
-func TestClientsPagingThroughGroupsShareOneCachedList(t *testing.T) {
+func TestIdenticalGroupListsAreStoredOnceForAllPagingClients(t *testing.T) {
 	b, reserved := newGroupBroker(t, []string{"a", "b"}), 0
 	ctx := WithReserve(WithoutLinger(t.Context()), func(int64) func() {
 		reserved++

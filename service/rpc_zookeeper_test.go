@@ -134,7 +134,7 @@ func TestTransactionLookupDuringAZooKeeperOutageNamesTheLikelyCause(t *testing.T
 // Looking up a transactional id can make a broker create __transaction_state, and that blocks while ZooKeeper is down. So
 // an unanswered lookup suggests a ZooKeeper outage. coordsvc must report ZOOKEEPER_SILENT until the same broker's Metadata
 // shows that the topic exists.
-func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T) {
+func TestHangingTopicAutoCreationIsTakenAsASignOfAZooKeeperOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
 		var showsTopic atomic.Bool
