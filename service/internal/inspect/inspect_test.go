@@ -371,8 +371,8 @@ func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 	require.EqualValues(t, 2, s.listed.Load(), "a call never gets a list that was requested before it began")
 }
 
-// Each call first reads the topic configs, which takes 200 ms here. Although the ten calls may finish that step at
-// different times, they must share one ListGroups request per broker.
+// Ten calls start together, and each reads the topic configs before it lists the groups. A slow DescribeConfigs (200 ms
+// here) could spread the calls out in time, but they must still share one ListGroups request per broker.
 func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10
