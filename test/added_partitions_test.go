@@ -16,7 +16,7 @@ import (
 
 // Adding partitions to __consumer_offsets would make groups lose their offsets at the next restart. The test checks that
 // coordsvc warns of this, and that the commands in docs/repairs.md preserve the offsets.
-func TestKafkaOffsetsSurviveTheRepairOfAResizedOffsetsTopic(t *testing.T) {
+func TestKafkaRepairForAddedPartitionsKeepsCommittedOffsets(t *testing.T) {
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
 		t.Run(version, func(t *testing.T) {

@@ -70,10 +70,9 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// allowedExcessRSS is the number of bytes by which coordsvc's peak RSS may exceed the container's memory limit. These
-// tests only simulate the container, so nothing kills the process. A late garbage collection can cause such a peak. In a
-// real container, the process would survive it, because the kernel would first evict about 24 MiB of program code from
-// memory.
+// allowedExcessRSS is the number of bytes by which coordsvc's peak RSS may exceed the container's memory limit. A late
+// garbage collection can cause such a peak. These tests only simulate the container, so nothing kills the process. It
+// would survive in a real container too, because the kernel would first evict about 24 MiB of program code from memory.
 const allowedExcessRSS = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.

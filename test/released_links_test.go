@@ -14,7 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedLinks is the file that lists every URL of the manual that a released binary, alert or Helm chart uses.
+// Released binaries, alerts and Helm charts link to pages and headings of the manual. releasedLinks is the file that lists
+// those links.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
