@@ -90,7 +90,7 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 		s.topics[i].min = 1
 	}
 
-	// For about 2 in 10 seeds, raise min.insync.replicas to 2 for some topics, which can make it unsafe to stop a broker.
+	// In 2 of 10 cases, raise min.insync.replicas to 2 for some topics, which can make it unsafe to stop a broker.
 	// ok-to-stop is most likely to answer SAFE by mistake in such borderline states.
 	switch random.IntN(10) {
 	case 0:

@@ -25,9 +25,9 @@ type isrWatch struct {
 	samples isrHistory
 }
 
-// watchISR starts to watch the ISR of a partition that has a replica on followerBroker, one of three brokers. The ISR
-// counts as shrunk only once the other two brokers both report that, because until then coordsvc may still get the old ISR
-// from one of them. The caller must call the watch's stop function.
+// watchISR starts to watch the ISR of a partition for which followerBroker is a follower. The cluster has two other
+// brokers. The ISR counts as shrunk only when both of them list just the leader in it. Until then, coordsvc may still get
+// the old ISR from one of them. The caller must call the watch's stop function.
 func (r *run) watchISR(followerBroker *kafkatest.Broker) (*isrWatch, error) {
 	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == followerBroker.Addr() })
 	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())

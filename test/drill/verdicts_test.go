@@ -169,8 +169,8 @@ func (r *round) isWholeAtTerminal(question string) error {
 	return r.noteHealth(question, terminal, answer)
 }
 
-// noteHealth checks an answer of is-whole against what the drill knows about the cluster, and records any disagreement. It
-// returns an error whenever the answer is "not healthy", whether that answer is right or wrong.
+// noteHealth compares the result of the is-whole command or REST call with what the drill knows about the cluster, and
+// records any disagreement. It returns an error whenever answer.Whole is false, even if the cluster really is unhealthy.
 func (r *round) noteHealth(question string, by caller, answer verdict) error {
 	r.compareBrokerHealth(question, by, answer.BrokerHealth)
 	if answer.Whole {
