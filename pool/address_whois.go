@@ -31,8 +31,8 @@ const askAgainAfter = 10 * time.Minute
 // failed. It applies to failures that may be temporary, such as REQUEST_TIMED_OUT.
 const checkAgainAfter = 30 * time.Second
 
-// If a Kafka or Redpanda broker is asked for another broker's configs, it returns an error that contains its own id.
-// unexpectedID extracts that id.
+// unexpectedID extracts a broker's id from an error message. A Kafka or Redpanda broker reveals its id in this way if a
+// request asks for the configs of a different broker.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if the pool can't tell. It normally remembers

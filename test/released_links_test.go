@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Released binaries, alerts and Helm charts link to pages and headings of the manual. releasedLinks is the file that lists
-// those links.
+// releasedLinks is the file that lists the links from released binaries, alerts and Helm charts to the manual.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
