@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 )
 
 const (
@@ -28,6 +29,7 @@ const (
 type tokens struct {
 	endpoint  *tokenEndpoint
 	logger    *slog.Logger
+	logRate   lograte.Limiter
 	fetches   singleflight.Group
 	resolving dns.Watch // records when a fetch is waiting for DNS
 
@@ -69,7 +71,7 @@ func (t *tokens) current(ctx context.Context) (string, error) {
 	switch {
 	case err == nil || fresh:
 	case isUsable(token):
-		t.logger.Warn("cannot fetch a new token for the brokers; the last one is used until it expires", "expires", token.Expiry, "error", err.Error())
+		t.logRate.Warn(t.logger, "cannot fetch a new token for the brokers; the last one is used until it expires", "expires", token.Expiry, "error", err.Error())
 	default:
 		return "", err
 	}

@@ -87,10 +87,12 @@ func TestUnexpiredOAuthTokenIsUsedWhileTheTokenEndpointFails(t *testing.T) {
 
 	broken.Store(true)
 	tokens.freshTo = now
-	token, err = tokens.current(t.Context())
-	require.NoError(t, err, "the old token has not expired yet")
-	require.Equal(t, "one", token)
-	require.Contains(t, log.String(), "cannot fetch a new token for the brokers")
+	for range 150 { // one login per broker
+		token, err = tokens.current(t.Context())
+		require.NoError(t, err, "the old token has not expired yet")
+		require.Equal(t, "one", token)
+	}
+	require.Equal(t, 1, strings.Count(log.String(), "cannot fetch a new token for the brokers"))
 
 	tokens.token.Expiry = now.Add(time.Second)
 	_, err = tokens.current(t.Context())

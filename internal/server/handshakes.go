@@ -4,25 +4,20 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 )
 
 // handshakeLog logs why the TLS handshakes of clients fail. A client sees only a TLS alert, so the operator must find
-// the cause in our log. Because clients retry, each cause is logged at info level only once per handshakeLogPause.
+// the cause in our log. Because clients retry, each cause is logged at info level only once per minute.
 // Repeated failures, and failures without a known cause, such as a port scan, are logged at debug level.
 type handshakeLog struct {
 	logger  *slog.Logger
 	clients *reload.Value[auth.CAs] // nil if the server doesn't ask for client certificates
-
-	mu     sync.Mutex
-	logged map[string]time.Time // when each cause was last logged at info level
+	logRate lograte.Limiter
 }
-
-const handshakeLogPause = time.Minute
 
 // handshakeCauses maps the errors of crypto/tls to explanations for the operator. An error is recognized by a part of its
 // message, because most of these errors have no type of their own.
@@ -47,7 +42,7 @@ var handshakeCauses = []struct{ text, cause string }{
 // failed logs a client's failed handshake, given the error message from crypto/tls.
 func (l *handshakeLog) failed(protocol, peer, text string) {
 	level, cause := slog.LevelDebug, l.explain(text)
-	if cause != "" && l.isDue(cause) {
+	if cause != "" && l.logRate.Allow(cause) {
 		level = slog.LevelInfo
 	}
 	l.logger.Log(context.Background(), level, "a client's TLS handshake failed", "protocol", protocol, "peer", peer, "cause", cause, "error", text)
@@ -65,17 +60,4 @@ func (l *handshakeLog) explain(text string) string {
 		}
 	}
 	return ""
-}
-
-func (l *handshakeLog) isDue(cause string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if last, ok := l.logged[cause]; ok && time.Since(last) < handshakeLogPause {
-		return false
-	}
-	if l.logged == nil {
-		l.logged = map[string]time.Time{}
-	}
-	l.logged[cause] = time.Now()
-	return true
 }

@@ -78,7 +78,7 @@ func TestFailedTLSHandshakesDoNotFloodTheLog(t *testing.T) {
 			log.failed("gRPC", "a:1", "EOF")
 		}
 		require.Equal(t, 2, strings.Count(out.String(), "\n"), out.String())
-		time.Sleep(handshakeLogPause)
+		time.Sleep(time.Minute)
 		log.failed("gRPC", "a:1", "tls: client didn't provide a certificate")
 		require.Equal(t, 3, strings.Count(out.String(), "\n"), out.String())
 		log.failed("REST", "a:1", "local error: tls: bad record MAC") // curl causes this error if it doesn't trust our CA

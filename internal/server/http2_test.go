@@ -103,6 +103,18 @@ func TestGRPCCallToTheRESTPortIsLoggedAsAMistake(t *testing.T) {
 	}
 }
 
+func TestRepeatedGRPCCallsToTheRESTPortLogOnlyOneWarning(t *testing.T) {
+	r := start(t, &fakeService{})
+
+	for range 3 {
+		got := r.do(t, http.MethodPost, "/coordsvc.v1.CoordinatorService/ListBrokers", "", "Content-Type", "application/grpc")
+		require.Contains(t, string(got.body), "connect the gRPC client to the gRPC port", "every call must get the advice")
+	}
+
+	log := r.log.String()
+	require.Equal(t, 1, strings.Count(log, "a gRPC client called the REST port"), log)
+}
+
 func TestShutdownLetsHTTP2CallsInFlightFinish(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	svc, inside, open := blockingService(t)

@@ -27,6 +27,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/console"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
@@ -51,6 +52,7 @@ type restHandler struct {
 	stopping         *atomic.Bool
 	metrics          *telemetry.Metrics // may be nil
 	logger           *slog.Logger
+	logRate          lograte.Limiter
 }
 
 func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logger *slog.Logger) (*restHandler, error) {
@@ -167,10 +169,10 @@ func isGRPC(r *http.Request) bool {
 	return r.Method == "PRI" || strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 }
 
-// answerGRPC tells a gRPC client that it has called the wrong port, and logs a warning.
+// answerGRPC tells a gRPC client that it has called the wrong port, and logs a warning at most once per minute.
 func (h *restHandler) answerGRPC(w http.ResponseWriter, r *http.Request) {
 	const advice = "this is the REST port of coordsvc; connect the gRPC client to the gRPC port"
-	h.logger.Warn("a gRPC client called the REST port; connect it to the gRPC port", "peer", r.RemoteAddr, "grpc_address", h.grpcAddress)
+	h.logRate.Warn(h.logger, "a gRPC client called the REST port; connect it to the gRPC port", "peer", r.RemoteAddr, "grpc_address", h.grpcAddress)
 	if r.ProtoMajor < 2 || r.Method == "PRI" {
 		h.writeError(r.Context(), nil, nil, w, r, refuse(codes.NotFound, "NOT_FOUND", advice))
 		return

@@ -14,8 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/go-logr/logr"
 	"go.opentelemetry.io/otel"
@@ -23,6 +21,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"github.com/coordsvc/coordsvc/internal/envproxy"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 )
 
 // OpenTelemetry's error messages can reveal the credential for the collector. They quote environment variables that can't
@@ -76,12 +75,12 @@ func (h otelLog) WithAttrs([]slog.Attr) slog.Handler { return h }
 // WithGroup implements [slog.Handler].
 func (h otelLog) WithGroup(string) slog.Handler { return h }
 
-// deliveryErrors logs that spans are being lost. It does so at most once a minute, because a collector can be down for a
+// deliveryErrors warns that spans are being lost. It does so at most once a minute, because a collector can be down for a
 // long time.
 type deliveryErrors struct {
-	logger *slog.Logger
-	last   atomic.Int64 // the time of the last warning, in Unix seconds
-	escape sync.Once
+	logger  *slog.Logger
+	logRate lograte.Limiter
+	escape  sync.Once
 }
 
 // Handle implements [otel.ErrorHandler].
@@ -96,11 +95,8 @@ func (e *deliveryErrors) Handle(err error) {
 		})
 		return
 	}
-	const pause = 60
-	now, last := time.Now().Unix(), e.last.Load()
-	if now-last >= pause && e.last.CompareAndSwap(last, now) {
-		e.logger.Warn("traces are not delivered; check tracing.endpoint and the collector, which must accept OTLP over HTTP, usually on port 4318", "error", deliveryError(err))
-	}
+
+	e.logRate.Warn(e.logger, "traces are not delivered; check tracing.endpoint and the collector, which must accept OTLP over HTTP, usually on port 4318", "error", deliveryError(err))
 }
 
 // redactingExporter replaces an exporter's errors with safe messages, so that the collector's response never appears in a

@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -21,6 +22,7 @@ import (
 type Client struct {
 	settings config.KafkaKerberos
 	logger   *slog.Logger
+	logRate  lograte.Limiter
 	keytab   *reload.Value[keys]  // nil if no keytab is configured
 	conf     atomic.Pointer[conf] // the last krb5.conf that could be read
 	tickets  tickets
@@ -188,7 +190,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 func (c *Client) currentConf() *conf {
 	conf, err := readConf(c.settings.ConfigFile)
 	if err != nil {
-		c.logger.Warn("krb5.conf cannot be used, so coordsvc keeps using the last valid version", "error", err)
+		c.logRate.Warn(c.logger, "krb5.conf cannot be used, so coordsvc keeps using the last valid version", "error", err)
 		return c.conf.Load()
 	}
 	c.conf.Store(conf)

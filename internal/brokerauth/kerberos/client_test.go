@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,6 +21,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -173,4 +176,18 @@ func TestLoginsBackOffWhileTheKDCIsUnavailable(t *testing.T) {
 		_, err := client.Begin(t.Context(), "kafka-1.test")
 		require.ErrorContains(t, err, "is locked", "the KDC is asked again")
 	})
+}
+
+func TestKrb5ConfThatGoesMissingLogsOnlyOneWarningAndStaysInUse(t *testing.T) {
+	var log testenv.Buffer
+	settings := settingsFor(t, "", "kdc.test:88")
+	client, err := New(settings, slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, err)
+	require.NoError(t, os.Remove(settings.ConfigFile))
+
+	for range 150 { // one ticket per broker
+		require.Equal(t, []string{"kdc.test:88"}, client.currentConf().kdcs("A.TEST"))
+	}
+
+	require.Equal(t, 1, strings.Count(log.String(), "krb5.conf cannot be used"))
 }

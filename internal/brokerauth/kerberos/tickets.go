@@ -11,6 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
+	"github.com/coordsvc/coordsvc/internal/lograte"
 )
 
 // A ticket is a Kerberos ticket with its session key. It is immutable, so goroutines can share it.
@@ -60,7 +61,8 @@ func startOf(reply *messages.KDCRepFields) time.Time {
 // tickets is a cache of Kerberos tickets. It replaces a ticket by requesting a new one from the KDC. It doesn't renew
 // tickets, because gokrb5 cannot recover from a renewal that comes too late.
 type tickets struct {
-	logger *slog.Logger
+	logger  *slog.Logger
+	logRate lograte.Limiter
 
 	mu    sync.Mutex
 	slots map[slotID]*slot
@@ -132,7 +134,7 @@ func (t *tickets) run(id slotID, s *slot, f *fetch, requestTicket func() (*ticke
 		s.ticket = f.ticket
 	}
 	if f.err != nil && s.ticket != nil { // log the error, because callers get the old ticket and never see it
-		t.logger.Warn("cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", f.err)
+		t.logRate.Warn(t.logger, "cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", f.err)
 	}
 	if s.ticket == nil {
 		delete(t.slots, id)

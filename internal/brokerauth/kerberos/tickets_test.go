@@ -1,7 +1,10 @@
 package kerberos
 
 import (
+	"errors"
 	"log/slog"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,4 +43,22 @@ func TestTicketExpiresOnTimeAfterASystemSleepOrAClockRollback(t *testing.T) {
 			require.NotSame(t, first, ticketAfter(time.Hour), "an expired ticket is replaced")
 		})
 	}
+}
+
+func TestFailedTicketRefreshesForManyBrokersLogOnlyOneWarning(t *testing.T) {
+	var log testenv.Buffer
+	cache := &tickets{logger: slog.New(slog.NewTextHandler(&log, nil)), slots: map[slotID]*slot{}}
+	old := &ticket{refreshAt: time.Now().Add(-time.Minute), expires: time.Now().Add(time.Hour)}
+
+	for broker := range 150 {
+		id := slotID{server: strconv.Itoa(broker)}
+		cache.slots[id] = &slot{ticket: old}
+
+		got, refresh := cache.begin(id, func() (*ticket, error) { return nil, errors.New("the KDC is down") })
+		<-refresh.done
+
+		require.Same(t, old, got)
+	}
+
+	require.Equal(t, 1, strings.Count(log.String(), "cannot get a new Kerberos ticket"))
 }

@@ -1,0 +1,43 @@
+// Package lograte keeps a problem that affects every call or connection from flooding the log.
+package lograte
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// A Limiter reports each problem at most once per minute. The zero value is ready to use, and it is safe for concurrent
+// use.
+type Limiter struct {
+	mu   sync.Mutex
+	last map[string]time.Time // when each problem was last reported
+}
+
+// Warn logs message as a warning. If it has already done so in the last minute, it logs the message at debug level.
+func (l *Limiter) Warn(logger *slog.Logger, message string, args ...any) {
+	level := slog.LevelDebug
+	if l.Allow(message) {
+		level = slog.LevelWarn
+	}
+
+	logger.Log(context.Background(), level, message, args...)
+}
+
+// Allow reports whether problem may be logged now. If so, it returns false for the same problem during the next minute.
+// The Limiter never forgets a problem, so the text must not include details that vary, such as a client's address.
+func (l *Limiter) Allow(problem string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if last, ok := l.last[problem]; ok && time.Since(last) < time.Minute {
+		return false
+	}
+
+	if l.last == nil {
+		l.last = map[string]time.Time{}
+	}
+	l.last[problem] = time.Now()
+	return true
+}
