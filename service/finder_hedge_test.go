@@ -65,6 +65,28 @@ func TestLookupSucceedsIfASlowBrokerRespondsBeforeTheDeadline(t *testing.T) {
 	}
 }
 
+// The results belong to the caller, who may reuse the slice while the Finder is still waiting for a slow broker.
+func TestLateResponseDoesNotChangeResultsThatFindHasAlreadyReturned(t *testing.T) {
+	for _, release := range []string{"2.4.1", "4.4.0"} {
+		t.Run(release, func(t *testing.T) {
+			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
+				const delay = 3 * time.Second
+				r.onLookup(kafkatest.First(1, kafkatest.After(delay, kafkatest.Default)))
+
+				results := r.find(5*time.Second, "key")
+				r.requireFound(results)
+				require.Len(t, r.lookups(), 2, "the Finder must have resent the key")
+
+				clear(results)
+				time.Sleep(delay)
+				synctest.Wait()
+
+				require.Zero(t, results[0])
+			})
+		})
+	}
+}
+
 // A call gets results only from requests that were sent after the call began, because an older result may be stale.
 func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
