@@ -28,6 +28,7 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	judge.IgnoreBrokers = partitions.NodesOf(judge.IgnoreBrokers, stopped)
 	trial := judge.newStop(r.Nodes, r.whole)
 	trial.expected = r.expected
+	trial.absentHosts = r.absentHosts
 
 	for _, rule := range rules {
 		if slices.Contains(caused, rule.name) && rule.check(trial) != nil {

@@ -295,6 +295,10 @@ func TestDownBrokersAndLaggingReplicasOrVotersMakeTheClusterUnhealthy(t *testing
 		"the broker that is down is ignored": {whole(topic("a", "4", "4", 1), ignoreBroker4), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up. Or check the id, because coordsvc sees no replicas on broker 4."},
+		"--ignore-broker is not offered, because it doesn't cover a named host": {
+			newJudge(topic("a", "412", "12", 1)).Whole(nil, []string{"kafka-4"}), Wait, "BROKER_DOWN REPLICAS_LAGGING", true,
+			notWhole + `broker 4 is not running, and no running broker has the host kafka-4, and replicas on broker 4 are not in sync in 1 partition of topic "a".`,
+			"Start broker 4. Wait until every broker is up. Wait until replicas on broker 4 are back in sync."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
 			notWhole + "controller 9 is down or lagging behind the quorum leader.", "Wait until controller 9 is up and has caught up."},
 		"a broker has just died": {whole(broker3IsSilent), Unknown, "BROKER_SILENT", true,
