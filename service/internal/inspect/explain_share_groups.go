@@ -55,7 +55,7 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	}
 
 	if worst == nil && topic.State == Hidden {
-		return nil, &view.Gaps[len(view.Gaps)-1]
+		return nil, view.gap(GapPartitions)
 	}
 	return worst, nil
 }

@@ -263,3 +263,16 @@ func TestExplainDoesNotRepeatAnUnansweredOffsetFetch(t *testing.T) {
 		require.Equal(t, 1, s.stubs[2].Count(kafkawire.APIKeyOffsetFetch))
 	})
 }
+
+func TestHiddenShareStateTopicIsBlamedOnTheACLEvenIfAllBrokersLag(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newFakeCluster(t)
+		s.topics = append(s.topics, kafkawire.MetadataTopic{Name: "__share_group_state", ErrorCode: kafkawire.ErrTopicAuthorizationFailed})
+		s.respondOnAllBrokers(kafkawire.APIKeyDescribeQuorum, quorumOf(1, 2, 3))
+
+		_, gap := s.inspector(t).shareState(t.Context())
+
+		require.Equal(t, "the partitions of __share_group_state, if it exists", gap.Fact)
+		require.Equal(t, missing(ACL{"DESCRIBE", "TOPIC", "__share_group_state"}), gap.Cause)
+	})
+}
