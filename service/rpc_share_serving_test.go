@@ -148,3 +148,16 @@ func TestHealthMetricsReportADamagedShareStatePartition(t *testing.T) {
 		require.EqualValues(t, 49, k.Healthy)
 	})
 }
+
+func TestExplainDoesNotBlameTheKafkaVersionIfTheShareCoordinatorTimesOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Scene("staging")
+		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
+		s := distantService(t, layout)
+
+		e := explainAll(t, s, coordsvcv1.KeyType_SHARE, "jobs:AAAAAAAAAAAAAAAAAAAAAQ:0")[0]
+
+		require.Equal(t, "SERVING", e.GetFinding())
+		require.Contains(t, e.GetMessage(), "is reachable. coordsvc could not check whether it has finished loading.")
+	})
+}
