@@ -189,7 +189,6 @@ func (r *policyReader) rules(node ast.Node) error {
 
 func (r *policyReader) rule(node ast.Node) error {
 	var made rule
-	var typeNames []string
 	err := r.mapping(node, map[string]func(ast.Node) error{
 		"callers": stringList("callers", func(text string) error {
 			caller, err := parseCaller(text)
@@ -205,7 +204,6 @@ func (r *policyReader) rule(node ast.Node) error {
 			return nil
 		}),
 		"key-types": stringList("key-types", func(text string) error {
-			typeNames = append(typeNames, text)
 			value, ok := coordsvcv1.KeyType_value[strings.ToUpper(text)]
 			if !ok || value == 0 {
 				return fmt.Errorf("%s is not a key type; use GROUP, TRANSACTION or SHARE", withoutSecret(text))
