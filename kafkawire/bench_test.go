@@ -13,13 +13,15 @@ func TestEncodingIntoALargeEnoughBufferAllocatesNothing(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, _ := sample(t, m, v)
 		header := RequestHeader{Version: v, CorrelationID: 7, ClientID: "coordsvc"}
+		var err error
 		allocs := testing.AllocsPerRun(100, func() {
 			if m.response {
-				_, _ = AppendResponse(buffer[:0], 7, v, filled)
+				_, err = AppendResponse(buffer[:0], 7, v, filled)
 				return
 			}
-			_, _ = AppendRequest(buffer[:0], header, filled)
+			_, err = AppendRequest(buffer[:0], header, filled)
 		})
+		require.NoError(t, err)
 		require.Zero(t, allocs)
 	})
 	batch := &FindCoordinatorRequest{Keys: manyKeys(500)}

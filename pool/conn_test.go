@@ -177,6 +177,12 @@ func TestBadOrMissingResponseMakesThePoolReplaceTheConnection(t *testing.T) {
 		frame[3]++
 		r.Conn.Write(append(frame, 0))
 	}
+	onlyHeader := func(r *kafkatest.Request) {
+		frame, _ := kafkawire.AppendResponse(nil, r.CorrelationID, r.Version, r.DefaultAnswer())
+		frame[3] = 5 // the length of the header: the correlation id, and one byte for "no tagged fields"
+		r.Conn.Write(frame[:4+5])
+	}
+
 	for name, test := range map[string]struct {
 		handler kafkatest.Handler
 		timeout time.Duration // the caller's timeout, or 0 for none
@@ -188,7 +194,7 @@ func TestBadOrMissingResponseMakesThePoolReplaceTheConnection(t *testing.T) {
 		"correlation id 0 from a broker with ApiVersions": {handler: func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) },
 			kind: InvalidAnswer, parts: []string{"correlation id 0"}},
 		"trailing byte":             {handler: trailing, kind: InvalidAnswer, parts: []string{"FindCoordinatorResponse"}},
-		"empty body":                {handler: kafkatest.Raw([]byte{0, 0, 0, 4, 0, 0, 0, 9}), kind: InvalidAnswer},
+		"empty body":                {handler: onlyHeader, kind: InvalidAnswer, parts: []string{"FindCoordinatorResponse"}},
 		"frame over the size limit": {handler: kafkatest.Raw([]byte{1, 0, 0, 1}), kind: NotKafka, parts: []string{"16777217", "the maximum is 26"}},
 		"frame too short":           {handler: kafkatest.Raw([]byte{0, 0, 0, 3, 0, 0, 0}), kind: NotKafka},
 		"HTTP":                      {handler: kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")), kind: NotKafka, parts: []string{"502 Bad Gateway"}},

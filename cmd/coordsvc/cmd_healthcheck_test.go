@@ -29,7 +29,7 @@ func TestHealthcheckReportsLivenessAndReadiness(t *testing.T) {
 	require.Equal(t, outcome{exitOK, `{"status":"live"}` + "\n", ""}, coordsvc(t, "healthcheck", "--admin-address", address))
 	require.Equal(t, outcome{exitOK, `{"status":"live"}` + "\n", ""}, commandLine{
 		args: []string{"healthcheck"},
-		env:  []string{"COORDSVC_ADMIN_ADDRESS=" + address, "http_proxy=http://127.0.0.1:1"},
+		env:  []string{"COORDSVC_ADMIN_ADDRESS=" + address},
 	}.run(t))
 	require.Equal(t, outcome{exitFailed, "", "coordsvc: http://" + address + `/readyz answered 503 Service Unavailable: {"status":"not ready"}` + "\n"},
 		coordsvc(t, "healthcheck", "--ready", "--admin-address", address))

@@ -48,6 +48,7 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for protocol, at := range map[string]net.Addr{"gRPC": r.GRPCAddr(), "REST": r.HTTPAddr()} {
+				logStart := len(r.log.String())
 				cfg := c.client.Clone()
 				cfg.NextProtos = []string{"h2"}
 				client, err := tls.Dial("tcp", at.String(), cfg)
@@ -58,7 +59,7 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 				require.Error(t, err)
 
 				line := regexp.MustCompile(`"a client's TLS handshake failed","protocol":"` + protocol + `","peer":"127\.0\.0\.1:\d+","cause":"` + regexp.QuoteMeta(c.cause))
-				eventually(t, func() bool { return line.MatchString(r.log.String()) })
+				eventually(t, func() bool { return line.MatchString(r.log.String()[logStart:]) })
 			}
 		})
 	}

@@ -564,6 +564,7 @@ func TestRESTForwardsTheClientAddressAndReturnsGRPCMetadataAsHeaders(t *testing.
 	host, _, err := net.SplitHostPort(from)
 	require.NoError(t, err)
 	require.Equal(t, "127.0.0.1", host)
+	require.NotEqual(t, r.HTTPAddr().String(), from, "the peer must be the client, not the server")
 
 	fail = true
 	got = r.do(t, "GET", "/v1/coordinator?key=a", "")

@@ -151,7 +151,8 @@ func TestTLSPortsRejectPlaintextAndOldTLSVersions(t *testing.T) {
 		require.NoError(t, c.SetDeadline(time.Now().Add(10*time.Second)))
 		_, err = c.Write([]byte("\x00\x00\x00\x10\x00\x12\x00\x03"))
 		require.NoError(t, err)
-		got, _ := io.ReadAll(c)
+		got, err := io.ReadAll(c)
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "the server must close the connection")
 		require.NotContains(t, string(got), "HTTP")
 	})
 	t.Run("old TLS", func(t *testing.T) {

@@ -263,16 +263,12 @@ func TestChartRendersLargeNumbersAsIntegers(t *testing.T) {
 // up to whole seconds, plus a margin of 5 seconds.
 func TestPodGracePeriodRoundsTheDrainTimeoutUpToWholeSeconds(t *testing.T) {
 	for text, seconds := range map[string]int64{
-		"0s": 0, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
+		"1s": 1, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
 		"1500000us": 2, "300ms700ms": 1, "1.s": 1,
 	} {
 		_, err := time.ParseDuration(text)
 		require.NoError(t, err)
 		values := fmt.Sprintf(`{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: %q, drain-delay: 0s}}}`, text)
-		if text == "0s" { // the chart rejects a drain timeout of 0s, so use 1s instead
-			values = `{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: 1s, drain-delay: 0s}}}`
-			seconds = 1
-		}
 		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["plain"]}, valuesArgs(t, values)...)...)
 		grace := one[*appsv1.Deployment](t, decode(t, out)).Spec.Template.Spec.TerminationGracePeriodSeconds
 		require.Equal(t, seconds+5, *grace, text)
