@@ -3,7 +3,8 @@ package openapi
 
 import _ "embed"
 
-// JSON is the OpenAPI 2 document, generated from the .proto and its REST rules.
+// JSON is the OpenAPI 2 document. "make generate" builds it from additions.json and the files in api/proto/coordsvc/v1.
+// The REST routes come from http.yaml in that directory.
 //
 //go:embed generated/coordsvc.swagger.json
 var JSON []byte
