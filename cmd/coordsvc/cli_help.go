@@ -74,7 +74,7 @@ func isClientCommand(command *kong.Node) bool {
 func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("shared") }
 
 // printSettingsHelp prints the page "coordsvc help settings". It lists the flags that are shared by all client commands,
-// such as lookup and explain.
+// such as lookup and explain. The exception is --timeout, which appears in each command's own help.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
 	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
 

@@ -15,7 +15,7 @@ import (
 )
 
 // targetFlags select the service or the cluster that a command queries. A flag with the struct tag "shared" is listed in
-// "coordsvc help settings" instead of in the help of each command.
+// "coordsvc help settings" instead of in the help of each client command.
 type targetFlags struct {
 	Server    *string `shared:"" placeholder:"URL" help:"Query the coordsvc service at this REST URL instead of Kafka. Also COORDSVC_SERVER."`
 	TokenFile *string `shared:"" placeholder:"FILE" help:"File with the bearer token for the service. Also COORDSVC_TOKEN_FILE, or the token itself in COORDSVC_TOKEN."`

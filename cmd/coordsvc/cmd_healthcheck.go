@@ -66,7 +66,7 @@ func (c *healthcheckCmd) ask(inv *invocation, url string) error {
 	if err != nil {
 		return err
 	}
-	// Don't use the default transport, because it would send the request through a proxy from the environment.
+	// Don't use the default transport, because it could send the request through a proxy from the environment.
 	transport := &http.Transport{DisableKeepAlives: true}
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {

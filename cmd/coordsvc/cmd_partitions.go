@@ -140,7 +140,8 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		}
 		return p.GetLeader() == node
 	}
-	// Check the leader and the replicas here, because an older coordsvc service doesn't set the field Problem.
+	// Check the leader and the replicas here, because the field Problem is empty for a partition that is only
+	// under-replicated, and because an older coordsvc service doesn't set that field at all.
 	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
 	healthy := complete && p.GetProblem() == "" && p.GetWarning() == ""
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)

@@ -102,7 +102,8 @@ type watched struct {
 	outcome string // the coordinator, or the error's reason
 	warned  bool
 	// superseded is true if the watcher has reported a failed call since it last printed a result for this key. It then
-	// prints the key's next result even if it is unchanged, so that the user sees the outage end.
+	// prints the key's next result even if it is unchanged, so that the user sees the outage end. It still skips a timeout
+	// or a NOT_CHECKED result (see [watcher.show]).
 	superseded bool
 }
 
