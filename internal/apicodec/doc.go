@@ -3,5 +3,6 @@
 //
 // A FindCoordinatorsResponse can be long, so it has hand-written JSON and protobuf encoders that avoid reflection.
 // GetCoordinatorResponse has a hand-written JSON encoder only. If you add a field to one of these responses, or to a
-// message inside them, update the encoders in json.go and protobuf.go.
+// message inside them, update json.go. If the field can occur in a FindCoordinatorsResponse, update protobuf.go too. New
+// fields inside an Explanation need no change here, because explanations are always encoded by the protobuf library.
 package apicodec

@@ -38,10 +38,10 @@ func marshalAny(m proto.Message) ([]byte, error) {
 	return tight.Bytes(), nil
 }
 
-// The code below encodes the responses to lookups by hand, because protojson is slow. For a response with 10,000 results,
-// protojson takes about 75 ms and 160,000 allocations, twenty times the cost of encoding it as protobuf. The code produces
-// the same bytes as marshalAny: a fuzz test compares the two, and another test fails if a field is missing here. All other
-// messages, and responses that contain invalid UTF-8, are left to marshalAny.
+// The code below encodes lookup responses and single results by hand, because protojson is slow. For a response with
+// 10,000 results, protojson takes about 75 ms and 160,000 allocations, twenty times the cost of encoding it as protobuf.
+// The code produces the same bytes as marshalAny: a fuzz test compares the two, and another test fails if a field is
+// missing here. All other messages, and any message that contains invalid UTF-8, are left to marshalAny.
 
 // appendLookupJSON appends a lookup's response, or a single result, as JSON. It returns dst and false if m has another
 // type, or contains invalid UTF-8.
