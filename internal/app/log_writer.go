@@ -18,8 +18,8 @@ const (
 )
 
 // A pacedWriter batches log lines to save system calls. With one system call per line, these writes would account for a
-// sixth of the cost of a small API call. The writer writes the first line immediately. It then buffers further lines for
-// logPace, or until they reach maxBuffered bytes.
+// sixth of the cost of a small API call. If the log has been idle, the writer writes a new line immediately. While more
+// lines keep coming, it buffers them, and writes them every logPace, or as soon as they reach maxBuffered bytes.
 //
 // If a write blocks for logStuckAfter, the writer drops all lines until that write returns. It then logs how many lines it
 // dropped. Dropping lines protects against a log collector that has stopped reading, which would otherwise block every

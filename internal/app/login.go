@@ -52,7 +52,7 @@ func principalOfCertificate(secure func() *tls.Config) string {
 	}
 
 	leaf, err := x509.ParseCertificate(certificates[0].Certificate[0])
-	if err != nil || len(certificates) > 1 { // with several certificates, the broker's request decides which is sent
+	if err != nil || len(certificates) > 1 { // with several certificates, the TLS handshake decides which one is sent
 		return ""
 	}
 
