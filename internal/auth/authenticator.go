@@ -290,8 +290,9 @@ func shortestPrefixes(prefixes []string) (kept []string) {
 	return kept
 }
 
-// ClusterFilter returns maySee, which reports whether the caller may see a cluster. If no cluster is hidden from any
-// caller, maySee is nil. If this caller may see no cluster at all, the error is a *RefusalError.
+// ClusterFilter returns maySee, which reports whether the caller may see a cluster. Unless there is a policy that sets
+// hide-other-clusters, every caller may see every cluster, and maySee is nil. If this caller may see no cluster at all,
+// the error is a *RefusalError.
 func (a *Authenticator) ClusterFilter(caller Caller) (maySee func(cluster string) bool, err error) {
 	if a.policy == nil {
 		return maySee, nil

@@ -33,8 +33,8 @@ const (
 	Unavailable
 )
 
-// RefusalError is the error of a refused call. Its message goes to the caller, so it says what to do, but doesn't
-// reveal which credentials are accepted.
+// RefusalError is the error of a refused call. Its message goes to the caller, so it says what is wrong and, where
+// possible, what to do, but doesn't reveal which credentials are accepted.
 type RefusalError struct {
 	Kind Kind
 	// Cause identifies the refusal for programs and metrics. It is one of the Cause constants below.

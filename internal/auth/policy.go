@@ -261,7 +261,8 @@ func stringList(name string, addEntry func(string) error) func(ast.Node) error {
 var callerKinds = []string{"token:", "jwt:", "cert:"}
 
 // parseCaller parses an entry in a rule's list of callers. The name after the prefix "cert:" has the same syntax as an
-// entry of the setting auth.allowed-subjects.
+// entry of the setting auth.allowed-subjects, except that it may also be just *, which matches every name in a
+// certificate.
 func parseCaller(text string) (pattern, error) {
 	if text == "*" { // every caller
 		return pattern(text), nil
