@@ -35,15 +35,17 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// The token endpoint may replace the refresh token, so clusters with the same token share one record of its latest
-	// replacement. Join that record now. By our first login, the other clusters may have switched to new tokens from their
-	// files, and the record would be lost.
+	// The token endpoint may replace the refresh token, so clusters with the same token share one [refreshToken], which
+	// holds the latest replacement. A refreshToken is kept only while some cluster uses it, so register this cluster now.
+	// If we waited until its first login, the other clusters might have switched to new tokens from their files by then,
+	// and the replacement would be lost.
 	g.sharedRefreshToken()
 	return g, nil
 }
 
-// form returns the parameters of the next token request, apart from the client id, the client secret and the scope. It
-// also returns the secrets among the parameters, which must not appear in any error.
+// form returns the parameters of the next token request, apart from those that the OAuth library adds: the client id, the
+// client secret, the scope, and the default grant type, client_credentials. It also returns the secrets among the
+// parameters, which must not appear in any error.
 func (g *grant) form(refreshToken string) (form url.Values, secrets []string) {
 	form = url.Values{}
 	switch {

@@ -176,9 +176,9 @@ const invalidClient = "invalid_client"
 // (RFC 6749, sections 4.1.2.1 and 5.2; RFC 8707).
 var errorsAfterClientAuth = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
 
-// mayDependOnStyle reports whether a token request may have failed because of its authentication style: whether the
-// client's id and secret go in the header or the body. It returns true for any error response that has no other clear
-// cause, because many endpoints report a wrong style with a misleading error code.
+// mayDependOnStyle reports whether a token request may have failed because it used the wrong authentication style. The
+// style says where the client's id and secret go: in the header or in the body. mayDependOnStyle returns true for any
+// error response that has no other clear cause, because many endpoints report a wrong style with a misleading error code.
 func mayDependOnStyle(err error) bool {
 	var refused *oauth2.RetrieveError
 	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(errorsAfterClientAuth, refused.ErrorCode) {
