@@ -155,7 +155,8 @@ func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, e
 }
 
 // fetch gets a ticket for a broker, after logging in if necessary. The broker's principal may have several possible host
-// names and realms. fetch tries each combination until a KDC knows the principal.
+// names and realms, so fetch tries one combination after another. It moves on if the KDC doesn't know the principal, or if
+// the realm has no KDC or no cross-realm trust. Any other error, such as a KDC outage, ends the search.
 func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	conf := c.currentConf()
 	q := &queries{resolver: c.dns, watch: &c.resolving}

@@ -21,7 +21,7 @@ func withoutPanic(call func() error) (err error) {
 	return call()
 }
 
-// These negative values of kdcError.code are our own. All other codes come from a KDC (RFC 4120, section 7.5.9).
+// These negative values of kdcError.code are our own. All other values are Kerberos error codes (RFC 4120, section 7.5.9).
 const (
 	noResponse int32 = -1 - iota
 	noKDC            // neither krb5.conf nor DNS names a KDC

@@ -79,7 +79,8 @@ func (l *kdcList) failure(code int32) *kdcError {
 }
 
 // ask sends a request to the KDCs, and returns the first reply. If a KDC is silent for nextAfter, the next KDC gets the
-// request too. TCP is tried before UDP, because many firewalls drop UDP silently. The error is a *kdcError.
+// request too (but see oneAtATime). For a primary KDC, ask waits at least primaryKDCHeadStart. TCP is tried before UDP,
+// because many firewalls drop UDP silently. The error is a *kdcError.
 func (l *kdcList) ask(request []byte, nextAfter time.Duration) ([]byte, error) {
 	if l.dnsFailed {
 		return nil, l.failure(noResponse)
