@@ -23,8 +23,8 @@ func (e *finalError) Unwrap() error { return e.error }
 func (*finalError) RetryableError() bool { return false }
 
 // limitRetries adds middleware that stops the SDK from retrying a failed request in two cases: if an earlier attempt
-// has already shown that AWS has an outage, or if the response has a Retry-After header, which the SDK would ignore. In
-// both cases, s.backoff decides when to try again.
+// has already shown that AWS has an outage, or if the response has a Retry-After header, which the SDK would ignore. If the
+// failure is temporary (see isOutage), s.backoff then decides when to try again.
 func (s *source) limitRetries(stack *middleware.Stack) error {
 	limit := func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
 		out, metadata, err := next.HandleDeserialize(ctx, in)
