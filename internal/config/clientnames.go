@@ -17,9 +17,9 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists settings that each come from exactly one Kafka client config. A message can then name that config,
-// such as bootstrap.servers instead of kafka.brokers. kafka.tls.enabled and kafka.sasl.mechanism are left out, because
-// they depend on security.protocol too.
+// sameInClient lists settings that mean the same as the Kafka client config that supplied their value. A message can then
+// name that config, such as bootstrap.servers instead of kafka.brokers. kafka.tls.enabled and kafka.sasl.mechanism are left
+// out, because neither has an exact counterpart: in a client file, security.protocol turns both TLS and SASL on or off.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,

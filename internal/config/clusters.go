@@ -196,8 +196,9 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
 	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
-		// Skip the flags --kafka-brokers and --kafka-properties-file, which apply to the top-level kafka section and not to a
-		// named cluster.
+		// Skip the flags --kafka-brokers and --kafka-properties-file. They belong to the top-level kafka section, and must
+		// not override a named cluster's own values. A cluster without its own properties file still inherits that
+		// section's file.
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}

@@ -6,8 +6,8 @@
 //	kafka.dial-timeout    COORDSVC_KAFKA_DIAL_TIMEOUT    --kafka-dial-timeout
 //
 // From the highest precedence to the lowest, a value comes from a flag, the environment, the settings file (--config or
-// COORDSVC_CONFIG), kafka.properties-file (properties.go), or the default. Load reports mistakes together rather than one
-// at a time. For each mistake, it names the setting and where its value came from.
+// COORDSVC_CONFIG), kafka.properties-file (properties.go), kafka.sasl.jaas-file (jaas.go), or the default. Load reports
+// mistakes together rather than one at a time. For an invalid value, it names the setting and where the value came from.
 //
 // An empty environment variable counts as not set, and so does a YAML key without a value. Both arise by accident, from
 // `${X:-}` in a Compose file or from a commented-out value. An empty flag (--x=) does count as a value.

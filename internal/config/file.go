@@ -144,7 +144,8 @@ func (r *fileReader) section(path string, node ast.Node) {
 }
 
 // maxMistakes is the number of mistakes after which the reader gives up, because the file is probably not a settings file
-// at all. Every unknown key costs time, because the reader searches for a similar name to suggest.
+// at all. Every unknown key costs time, because the reader searches for a similar name to suggest. Within the clusters
+// section, the limit applies to each cluster separately.
 const maxMistakes = 100
 
 // pair reads one YAML key and its value, which may be a nested group of settings. parent is the path of the enclosing

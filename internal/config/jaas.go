@@ -12,7 +12,8 @@ import (
 const jaasFile = "kafka.sasl.jaas-file"
 
 // addJAAS reads the JAAS file, if one is set, and adds its settings to valuesByPath with the lowest precedence. It skips
-// the JAAS file if the properties file has sasl.jaas.config. If there is no properties file, pass an empty File.
+// the JAAS file if the properties file turns on SASL and takes its login from sasl.jaas.config. If there is no properties
+// file, pass an empty File.
 func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfile.File) []error {
 	named := valuesByPath[jaasFile]
 	if named == nil {

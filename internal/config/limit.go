@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// Limit describes and checks the allowed values of a setting. The generated documentation and JSON schema show it too.
+// Limit describes and checks the allowed values of a setting. The generated documentation shows the limit too. The JSON
+// schema includes OneOf and the range of an integer or a number, but not the range of a duration or a size.
 type Limit struct {
 	// Min and Max are inclusive bounds, in the same syntax as the setting's value, such as "10ms". "" means no bound.
 	Min, Max string
@@ -48,7 +49,7 @@ func (l Limit) spelled(text string) string {
 	}
 }
 
-// String describes the limit for people, or returns "" if there is none.
+// String describes the limit for people. It returns "" if OneOf, Min, Max and Syntax are all unset.
 func (l Limit) String() string {
 	switch {
 	case l.OneOf != nil:

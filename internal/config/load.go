@@ -26,7 +26,8 @@ type Sources struct {
 	Environ []string
 	// Flags has the flags of the command line; nil means none.
 	Flags *Flags
-	// Listens is true if the command opens the gRPC, REST and admin ports. Load then checks that they don't conflict.
+	// Listens is true if the settings are loaded for the service. Load then checks that the gRPC, REST and admin ports
+	// don't conflict, and warns if a setting of the command-line client seems meant for the service (see keepTerminal).
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
@@ -61,7 +62,7 @@ type Loaded struct {
 	checkDeferred bool    // Load leaves the checks of this named cluster to [Loaded.Check]
 	mistakes      []error // this named cluster's mistakes, for [Loaded.Check] to report
 
-	terminal []located // every value of the command-line client's own settings; see Terminal
+	terminal []located // the command-line client's own settings from the file and the environment; see Terminal
 	brokers  []located // every value of kafka.brokers, including overridden values
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 // PackagedFile returns the text of deploy/packages/coordsvc.yaml, the settings file that the Linux packages install. It
-// contains every setting with its description, all commented out.
+// contains every setting of the service with its description, all commented out.
 func PackagedFile() string {
 	var b strings.Builder
 	b.WriteString(packagedHead)

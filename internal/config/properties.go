@@ -111,8 +111,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// If a flag names a keytab or a ticket cache, ignore the file's conflicting Kerberos settings. kerberosPrincipal is not
-	// in this list on purpose: a flag that names only the principal must still work with the file's keytab.
+	// If a stronger source, such as a flag, chooses a keytab or a ticket cache, ignore the file's conflicting Kerberos
+	// settings. The loop deliberately doesn't check for a stronger kerberosPrincipal, because a flag that names only the
+	// principal must still work with the file's keytab.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range displacedSettings[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -154,9 +155,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret replaces a setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret
-// itself. That is necessary if the properties file is a pipe, because coordsvc can't read the secret from it a second
-// time. Other settings are returned unchanged.
+// inlineSecret replaces a setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret itself.
+// It returns other settings unchanged. The replacement is needed if the properties file is a pipe: password-file would
+// point back to the properties file so that coordsvc can reload the secret, but a pipe can be read only once.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

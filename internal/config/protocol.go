@@ -26,7 +26,8 @@ func splitProtocol(address string) (protocol, rest string) {
 }
 
 // useProtocol removes a protocol prefix such as SASL_SSL:// from the addresses in kafka.brokers. The protocol decides
-// whether to use TLS, unless the cluster sets kafka.tls.enabled itself. A protocol that contradicts the TLS or SASL
+// whether to use TLS, unless the cluster sets kafka.tls.enabled itself. If the protocol doesn't use SASL, a named cluster
+// drops the SASL mechanism that it has inherited. Any remaining contradiction between the protocol and the TLS or SASL
 // settings is reported as a mistake.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"

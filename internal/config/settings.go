@@ -6,7 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
-// Settings holds the value of every setting, grouped as in the YAML file. The table in table.go describes each setting.
+// Settings holds the values of the service's settings, grouped as in the YAML file. The table in table.go describes each
+// setting. The command-line client's own settings are in [Terminal].
 type Settings struct {
 	Kafka    Kafka
 	Pool     Pool

@@ -60,7 +60,7 @@ type Section struct {
 	Title string
 }
 
-// All yields every setting in the order of the documentation.
+// All yields every setting of the service, in the order of the documentation.
 func All() iter.Seq[*Setting] {
 	return slices.Values(table)
 }

@@ -18,7 +18,7 @@ type Target struct {
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings
-		// If no server is set, the command uses the strongest value of kafka.brokers, so that value isn't overridden.
+		// If no server is set, the strongest value of kafka.brokers is in force, so it doesn't count as overridden.
 		isInForce := t.Server.Value == "" && v.origin == l.Origin(brokersSetting)
 		if !isInForce && find(l.table, brokersSetting).assign(&parsed, v.value) == nil {
 			targets = appendBrokers(targets, parsed.Kafka.Brokers, v.origin)

@@ -142,8 +142,9 @@ func strongest(values []located) *Terminal {
 }
 
 // chooseServerOrBrokers decides whether a command queries a coordsvc service (t.Server) or connects to Kafka directly
-// (kafka.brokers), and clears the settings in t that don't apply. If both are given, the usual precedence decides. For
-// example, a flag wins over a file.
+// (kafka.brokers), and clears the settings in t that don't apply. If both are given, the stronger source wins, for example
+// a flag over a file. If both come from flags, that is an error, and in any other tie the service wins. Brokers from a
+// properties file have the precedence of the source that names that file.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {

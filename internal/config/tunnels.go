@@ -46,8 +46,8 @@ func (k *Kafka) Targets() map[string]string {
 	return targets
 }
 
-// socksProxy returns the Limit for a setting that holds a SOCKS5 proxy's URL. It adds socks5:// if the scheme is missing,
-// because package redact needs a scheme to find the password. Its errors never quote the value.
+// socksProxy returns the Limit for a setting that holds a SOCKS5 proxy's URL. The Limit adds socks5:// if the scheme is
+// missing, because package redact needs a scheme to find the password. The Limit's errors never quote the value.
 func socksProxy() Limit {
 	return Limit{
 		Syntax: "URL",

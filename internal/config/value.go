@@ -15,9 +15,9 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// lines holds the lines of an unquoted multi-line value, and is nil for any other value. Any line after the first may be
-	// a secret that was indented too far (see [Setting.beforeStrayLine]). If a YAML list has such an entry, lines holds the
-	// whole list, with a comma after each entry.
+	// lines holds the lines of an unquoted multi-line value. Any line after the first may be a secret that was indented too
+	// far (see [Setting.beforeStrayLine]). If a YAML list has an unquoted multi-line entry, lines holds the lines of all
+	// its entries, with a comma after each entry. In all other cases lines is nil.
 	lines []string
 }
 
