@@ -37,8 +37,8 @@ func (t *translator) kerberos() {
 func (t *translator) kerberosModule(moduleEntry entry) {
 	t.setValue(kerberos+"principal", option("principal"))
 
-	// Sun's and IBM's Krb5LoginModule name their options differently. On each line below, the first option name is Sun's,
-	// and the others are IBM's.
+	// Sun's and IBM's Krb5LoginModule name their options differently. useKeyTab, keyTab, useTicketCache and ticketCache are
+	// Sun's names. useDefaultKeytab, useKeytab, useDefaultCcache and useCcache are IBM's.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
 		t.set(kerberos+"use-default-keytab", "true", moduleEntry)

@@ -22,7 +22,8 @@ type entry struct {
 	lostBackslash bool
 	// unquoted is true for a login module option whose value is not in quotes.
 	unquoted bool
-	// variable names the environment variable that supplied the value, or is "" if the value comes from the file.
+	// variable names the environment variable that overrides this Strimzi OAuth option (see useVariables). It is "" if the
+	// entry comes from the file, even if its value has a placeholder such as ${env:NAME}.
 	variable string
 }
 
@@ -32,9 +33,9 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// parse normally follows Java's rules, which allow escapes and multi-line values. librdkafka has neither. So parse takes a
-// value literally if the property is specific to librdkafka, such as sasl.password, or if the whole file was written for
-// librdkafka (see isLibrdkafka).
+// parse normally follows Java's rules, which allow escapes and multi-line values. librdkafka has neither, so parse takes
+// every value literally if the whole file was written for librdkafka (see isLibrdkafka). In any other file, it still does
+// so for sasl.kerberos.keytab, and for the configs that [keys] marks as forLibrdkafka, such as sasl.password.
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decodeText(content)
 	if err != nil {

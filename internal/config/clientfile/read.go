@@ -14,7 +14,8 @@ type Setting struct {
 	Value string
 	Key   string // the name in the file, such as ssl.keystore.location or "option keyTab"
 	Line  int    // the line number in the file, or 0 if the value comes from an environment variable
-	// Variable names the environment variable that supplied the value, or is "" if the value comes from the file.
+	// Variable names the environment variable that directly supplied the value by overriding a Strimzi OAuth option (see
+	// [File.Variables]). It is "" for any other value, even one from a placeholder such as ${env:NAME}.
 	Variable string
 }
 
@@ -32,7 +33,8 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable maps each Strimzi OAuth option to its value in the properties file, or to "" if it is not set.
+	// overridable maps each option in strimziOptions to its value in the properties file, or to "" if it is not set. It
+	// also holds the file's Strimzi options for SASL extensions, and is nil unless the file uses Strimzi's handler.
 	// [File.Variables] compares the environment with this map, to find the variables that would change the login.
 	overridable map[string]string
 }
