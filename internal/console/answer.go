@@ -22,7 +22,7 @@ const (
 	moves   tone = "moves"
 )
 
-// An answer is the part of a page that shows the result. It has a headline, then advice, and then the details.
+// An answer is the part of a page that shows the result. It has a headline, followed by advice and details.
 type answer struct {
 	Tone     tone
 	Verdict  string // colored words before the headline, such as "NOT SAFE"
@@ -31,7 +31,7 @@ type answer struct {
 	Effects  []string  // one line each, below the cause
 	Action   string    // what to do, shown between the headline and the effects
 	Alarm    bool      // color the headline's background even though Verdict is empty
-	Checked  time.Time // when the page asked Kafka, or zero if it did not
+	Checked  time.Time // when the check began; if it is zero, the page has no "Checked at" line
 	Millis   int
 	Copies   *copies
 
@@ -40,7 +40,7 @@ type answer struct {
 	Notices   []notice
 	Unchecked *unchecked
 
-	// These fields hold the details below the advice, such as a table. At most one of them is set.
+	// These fields hold the details, such as a table. At most one of them is set.
 	Overview  *overview
 	Found     *foundKeys
 	Explained *explainedKey

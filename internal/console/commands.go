@@ -109,9 +109,9 @@ type commandWord struct {
 	Whole bool
 }
 
-// commandWords splits a shell command into pieces for the template. It sets the Whole field of each word that contains a
-// dash, so that the browser doesn't break the line at that dash. A word that is too long for a phone's screen may still be
-// broken.
+// commandWords splits a shell command into pieces for the template. It sets the Whole field of a word that contains a
+// dash, so that the browser doesn't break the line at that dash. It leaves Whole unset if the word is too long for a
+// phone's screen.
 func commandWords(command string) (words []commandWord) {
 	const longestWord, maxWords = 30, 100
 	for _, text := range strings.SplitAfterN(command, " ", maxWords) {

@@ -95,8 +95,8 @@ func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 // Self returns the link to this page.
 func (p *page) Self() string { return p.link(p.Screen, p.params) }
 
-// Action returns the URL that this page's form is submitted to. If the user has set a timeout, the URL includes it,
-// because the form has no field for it.
+// Action returns the URL that this page's form is submitted to. If the user has set a timeout other than the default, the
+// URL includes that timeout, because the form has no field for it.
 func (p *page) Action() string {
 	if p.timeout != p.DefaultTimeout {
 		return p.Link(p.Screen, "timeout", p.params.Get("timeout"))

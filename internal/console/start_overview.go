@@ -121,7 +121,9 @@ func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole
 		missing = append(missing, b.GetNodeId())
 	}
 	for _, reason := range whole.GetReasons() {
-		if reasonStates[reason.GetName()] == stateDown { // BrokerHealth omits a broker without replicas, but the URL may ask about one
+		if reasonStates[reason.GetName()] == stateDown {
+			// The page's URL can name brokers that must be up. If such a broker is down and has no replicas, BrokerHealth
+			// omits it, so take its id from the reason.
 			missing = append(missing, reason.GetBrokers()...)
 		}
 	}

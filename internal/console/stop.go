@@ -229,9 +229,9 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk shows which keys belong to the given partitions. It adds a link to the full list for each key type, and a
-// table of up to shownAtRisk groups, with the active groups first. It returns the facts that coordsvc could not check
-// while listing the groups.
+// addKeysAtRisk shows which keys belong to the given partitions. It adds links to the full lists of groups and
+// transactional ids, and a table of up to shownAtRisk groups, with the active groups first. It returns the facts that
+// coordsvc could not check while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

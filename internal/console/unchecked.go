@@ -62,7 +62,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 		}
 		if remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
-			if slices.ContainsFunc(same, needsWildcard) { // n.Text omits the gap's cause, which has a similar warning
+			if slices.ContainsFunc(same, needsWildcard) {
+				// The gap's cause warns that a wildcard ACL can lock out other clients. n.Text shows grantTopics instead of
+				// that cause, so add the warning here.
 				n.Text += " " + lockoutWarning
 			}
 		}

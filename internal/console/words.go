@@ -35,8 +35,8 @@ func kindOf(t coordsvcv1.KeyType) *keyKind {
 
 func (k *keyKind) count(n int) string { return english.Count(n, k.Noun) }
 
-// sentence turns a message from the API into a sentence, with a capital letter and a final period. It doesn't capitalize
-// a first word that looks like a name, such as coordsvc or a host.
+// sentence turns a message from the API into a sentence, with a capital letter and final punctuation. It doesn't
+// capitalize a first word that looks like a name, such as coordsvc or a host.
 func sentence(message string) string {
 	first, _, _ := strings.Cut(message, " ")
 	if first != "coordsvc" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
