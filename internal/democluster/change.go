@@ -16,7 +16,8 @@ type State struct {
 }
 
 // Report calls the given function to edit the layout, so that the brokers' responses describe the new layout. Unlike
-// [Cluster.Change], it doesn't open or close any port, so that a test can simulate network failures itself.
+// [Cluster.Change], it doesn't open or close any port, so that a test can simulate network failures itself. Metadata and
+// DescribeConfigs still use the values that a topic's Hidden, MinInSync and Unclean fields had when the cluster started.
 func (c *Cluster) Report(change func(*Layout)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

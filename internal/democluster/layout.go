@@ -40,7 +40,8 @@ type Layout struct {
 	Lagging map[int32][]int32
 	// Topics lists the user topics, as opposed to Kafka's internal topics.
 	Topics []Topic
-	// Voters lists the KRaft controllers. The first voter that is not down is the quorum leader. Default: brokers 1 to 3.
+	// Voters lists the KRaft controllers. The first voter that is not down is the quorum leader. Default: brokers 1 to 3,
+	// or all brokers if there are fewer than three.
 	Voters []int32
 	// Observers lists the brokers that the quorum reports as caught-up observers, which replicate its log but don't vote.
 	Observers []int32

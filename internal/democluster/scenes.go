@@ -11,7 +11,7 @@ import (
 var Orders = Topic{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, MinInSync: 2}
 
 // Scene returns a predefined Layout by its name, such as "outage". It panics if the name is unknown.
-// cmd/coordsvc/scenes_test.go lists what coordsvc must answer for these layouts.
+// cmd/coordsvc/scenes_test.go lists what coordsvc must answer for most of these layouts.
 func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
 	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // the group billing-daily is in partition 43

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes returns layouts for [Scene], keyed by name. They simulate states that go beyond which brokers are up or down,
-// such as a failed disk or a lost controller quorum.
+// sickScenes returns layouts for [Scene], keyed by name. Most of them simulate something other than a stopped broker, such
+// as a failed disk or a lost controller quorum.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}
