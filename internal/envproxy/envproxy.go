@@ -147,8 +147,8 @@ func (p *proxy) advice() string {
 	return "check that the proxy allows and reaches " + p.target.Hostname() + ", or add this host to NO_PROXY if it needs no proxy"
 }
 
-// Fault examines an error of [http.Client.Do], and returns an [Error] if the proxy caused it. It returns nil if the
-// server may be the cause.
+// Fault examines an error of [http.Client.Do], and returns an [Error] if the request failed at the proxy: either the proxy
+// could not be used, or it did not open a tunnel to the server. For any other error, Fault returns nil.
 func Fault(err error) *Error {
 	if fault, ok := errors.AsType[*Error](err); ok {
 		return fault
