@@ -59,7 +59,8 @@ func (s Store) Trusted() ([]byte, error) {
 }
 
 // KeyPairs returns each private key with its certificates, in PEM format. It skips keys that the password doesn't decrypt,
-// and may skip keys that have no certificate. It returns an error if no key is left.
+// and may skip keys that have no certificate. It returns an error if no key is left, or if it can't decrypt the first key
+// of a PKCS #12 store.
 func (s Store) KeyPairs() ([][]byte, error) {
 	if isPKCS12(s.Content) {
 		return s.keyPairsPKCS12()

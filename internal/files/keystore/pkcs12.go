@@ -62,8 +62,8 @@ func (s Store) keyPairsPKCS12() ([][]byte, error) {
 	return pairs, nil
 }
 
-// decodeKeys returns the private keys and the certificates of a PKCS #12 store. It skips keys that it can't decode, and
-// returns an error if no key is left.
+// decodeKeys returns the private keys and the certificates of a PKCS #12 store. It returns an error if the store has no
+// key, or if it can't decode the first key. It skips any later key that it can't decode.
 func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err error) {
 	key, first, others, err := pkcs12.DecodeChain(s.Content, s.Password)
 	if err == nil {
