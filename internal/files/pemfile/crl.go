@@ -60,8 +60,9 @@ func ReadCRLs(content []byte) (CRLs, error) {
 	return found, nil
 }
 
-// Check returns an error if a certificate in a verified chain is revoked. Like openssl verify -crl_check, it also returns
-// an error if there is no complete, unexpired revocation list (CRL) that applies to the leaf certificate.
+// Check returns an error if the leaf certificate or an intermediate CA in a verified chain is revoked. Like openssl verify
+// -crl_check, it also returns an error if there is no complete, unexpired revocation list (CRL) that applies to the leaf
+// certificate.
 func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	for i, certificate := range chain[:max(1, len(chain)-1)] {
 		revoked, unknown := c.status(certificate, chain[min(i+1, len(chain)-1)], now)
