@@ -25,7 +25,7 @@ func (l *Limiter) Warn(logger *slog.Logger, message string, args ...any) {
 	logger.Log(context.Background(), level, message, args...)
 }
 
-// Allow reports whether problem may be logged now. If so, it returns false for the same problem during the next minute.
+// Allow reports whether problem may be logged now. After it has allowed a problem, it refuses that problem for a minute.
 // The Limiter never forgets a problem, so the text must not include details that vary, such as a client's address.
 func (l *Limiter) Allow(problem string) bool {
 	l.mu.Lock()
