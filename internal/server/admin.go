@@ -23,7 +23,7 @@ import (
 //	         outage would get healthy instances killed.
 //	/readyz  200 while the instance can answer calls and isn't stopping, else 503. With
 //	         ?cluster=NAME, only that Kafka cluster counts. Without the parameter, one ready
-//	         cluster is enough.
+//	         cluster is enough. An unknown cluster, or a repeated or misspelled parameter, gets 400.
 //
 // extraPages maps the paths of additional pages, such as /metrics, to their handlers (see adminPages).
 func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, extraPages map[string]http.HandlerFunc) http.Handler {

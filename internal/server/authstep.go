@@ -85,8 +85,9 @@ func policy(a *access, clusters Clusters) step {
 	}
 }
 
-// clusterOf returns the name of the Kafka cluster that req is for. It returns "" if req has no cluster field. Otherwise it
-// fails unless req selects a cluster that the caller may see. A cluster configured without a name has the name "".
+// clusterOf returns the name of the Kafka cluster that req is for. It returns "" if req has no cluster field, or if
+// clusters is nil. Otherwise it fails unless req selects a cluster that the caller may see. A cluster configured without a
+// name has the name "".
 func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })
 	if !ok || clusters == nil {

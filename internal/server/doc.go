@@ -40,8 +40,8 @@
 //  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
 //  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
 //  5. authorize (authstep.go): decide who may call the RPC. Until you do, every caller is refused.
-//  6. If a command needs the RPC, add it to the client interface in cmd/coordsvc/client.go, and to the client of
-//     --server in internal/remote/rpcs.go.
+//  6. If a command needs the RPC, add the method to the client interface in cmd/coordsvc/client.go. Also add it to the
+//     REST client in internal/remote/rpcs.go, which the commands use when --server is set.
 //  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf
 //     (memory.go). If the RPC returns a list, add it to service.IsList.
 //

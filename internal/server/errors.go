@@ -149,7 +149,7 @@ func statusJSON(s *status.Status) []byte {
 	if err != nil {
 		p = proto.CloneOf(p)
 		p.Details = nil
-		body, _ = marshalLine(p) // can't fail, because statusOf has made the message valid UTF-8
+		body, _ = marshalLine(p) // can't fail, because the message is valid UTF-8 (see statusOf)
 	}
 	return body
 }

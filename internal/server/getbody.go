@@ -12,14 +12,14 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file refuses a GET if its body has fields that are missing from its URL. Ansible and PowerShell send a GET by
+// This file refuses a GET if its body has field values that are not in its URL. Ansible and PowerShell send a GET by
 // default, even if they are given a body. coordsvc takes a GET's fields only from the URL, so it would answer a different
 // question than the caller asked, perhaps about another cluster.
 
 // emptyBodies are the bodies that clients send when they have no fields to send.
 var emptyBodies = []string{"", "null", "[]", `""`}
 
-// checkGETBody refuses the body of a GET, unless it is empty or only repeats values from the URL. Call it after the
+// checkGETBody refuses the body of a GET, unless it is empty or agrees with the URL (see repeatsURL). Call it after the
 // request has been filled from the URL.
 func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
 	body, err := c.readBody(l, memory)
@@ -38,7 +38,8 @@ func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
 		"a %s request takes no body; put the fields into the query string instead, as in ?name=value&other=value", c.r.Method)
 }
 
-// repeatsURL reports whether body, which is a JSON object or a form, contains only values that the URL has already set.
+// repeatsURL reports whether every field in body, which is a JSON object or a form, has the same value as in the URL. A
+// field that the URL omits counts as having its default value.
 func (c *restCall) repeatsURL(body []byte) bool {
 	fromURL := c.request.ProtoReflect()
 	fromBody := fromURL.New()

@@ -151,8 +151,8 @@ func (s *identifiedStream) SendMsg(m any) error {
 const maxRequestIDLength = 128
 
 // requestIDFrom returns the request id that the caller offered if it is usable, and otherwise a new id. A usable id
-// consists of 1 to 128 visible ASCII characters. Quotes and backslashes are not allowed, because logs escape them, so a
-// search for the id would fail.
+// consists of 1 to 128 visible ASCII characters other than single quotes, double quotes and backslashes. Logs escape double
+// quotes and backslashes, so a search for an id that contains them would fail.
 func requestIDFrom(offered string) string {
 	unfit := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' || r == '\\' }
 	if offered == "" || len(offered) > maxRequestIDLength || strings.ContainsFunc(offered, unfit) {

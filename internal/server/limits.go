@@ -44,9 +44,10 @@ const (
 	maxOtherMessageBytes = 64 << 10
 	maxCheckBytes        = 4 << 10
 
-	// These are the HTTP/2 flow control windows, in bytes. streamWindow limits how much a client may send on one stream
-	// before we read it. connWindow limits only the data in transit on a connection. Bytes stop counting against connWindow
-	// when they arrive, even if we haven't read them. With a 10 ms round trip, connWindow allows 400 MB/s.
+	// These are the HTTP/2 flow control windows of the gRPC port, in bytes. streamWindow limits how much a client may send
+	// on one stream before we read it. connWindow limits only the data in transit on a connection. Bytes stop counting
+	// against connWindow when they arrive, even if we haven't read them. With a 10 ms round trip, connWindow allows
+	// 400 MB/s.
 	streamWindow = 64 << 10
 	connWindow   = 4 << 20
 

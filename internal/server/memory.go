@@ -56,8 +56,9 @@ const smallCall = 256 << 10
 const defaultMemory = 1 << 30
 
 // Memory returns the memory limit for all calls together, in bytes. It returns MaxMemory if that is set. The default is
-// half of GOMEMLIMIT, or defaultMemory if GOMEMLIMIT is not set. Either default is raised if necessary, so that the
-// largest allowed lookup fits, provided that it asks for no explanations.
+// half of the Go runtime's memory limit, which comes from GOMEMLIMIT or from the container's limit. If the runtime has no
+// limit, the default is defaultMemory. Either default is raised if necessary, so that the largest allowed lookup without
+// explanations fits (see [Config.largestCall]).
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory

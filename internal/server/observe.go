@@ -61,7 +61,8 @@ func tracing(t *telemetry.Tracing) step {
 		defer func() { span.End(code, reason) }()
 		resp, err = handler(ctx, req)
 
-		// Don't record the keys earlier, because req is empty until the admission interceptor fills it in, inside handler.
+		// Don't record the keys earlier, because req may be incomplete until the admission interceptor has read the rest of
+		// the request, which happens inside handler.
 		if keyType, keys := requestedKeys(req); keys != nil {
 			span.Asked(keyType, len(keys))
 		}

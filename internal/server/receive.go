@@ -64,10 +64,11 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth keeps the server from decoding the requests of unauthenticated clients. Decoding is costly: a request can
-// hold millions of empty keys, each of which takes 2 bytes on the wire but 16 in memory. gRPC normally decodes a request
-// before any interceptor runs. So readAfterAuth returns a copy of the service descriptor whose handlers leave the decoding
-// to the [admission] interceptor, which runs after authentication.
+// readAfterAuth keeps the server from decoding the API requests of unauthenticated clients. Decoding is costly: a request
+// can hold millions of empty keys, each of which takes 2 bytes on the wire but 16 in memory. gRPC normally decodes a
+// request before any interceptor runs. So readAfterAuth returns a copy of the service descriptor whose handlers leave the
+// decoding to the [admission] interceptor, which runs after authentication. Health checks need no authentication, but they
+// are read in the same way, so that [limiter.readCheck] can limit them.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",

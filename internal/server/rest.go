@@ -382,7 +382,8 @@ const netHTTPDiscardBytes = 256 << 10
 // but closes the connection on a long one, so a client that is still sending may lose the response.
 // [restHandler.discardBody] prevents that loss.
 func hasLongBody(r *http.Request) bool {
-	// A client that sends an Expect header waits for permission before it sends the body.
+	// A client that sends an Expect header waits for permission before it sends the body. So if we refuse the request
+	// without reading the body, there is nothing to discard.
 	waits := r.Header.Get("Expect") != ""
 
 	// HTTP/2 can end a request without closing the connection.

@@ -80,8 +80,9 @@ type Config struct {
 
 	// Console turns on the web pages for operators on the REST port.
 	Console bool
-	// DefaultTimeout applies to calls that have neither a timeout nor a deadline, and to console pages on which the user has
-	// set no timeout.
+	// DefaultTimeout should equal the service's default timeout, which applies to calls that have neither a timeout nor a
+	// deadline. The server uses it to limit how long such a call waits in a queue, and as the timeout of console pages on
+	// which the user has set none.
 	DefaultTimeout time.Duration
 
 	// Metrics, Tracing and Settings may be nil. Settings is the JSON that the admin port shows at /configz, so it must not
@@ -132,7 +133,7 @@ func DefaultConfig() Config {
 		Console:          true,
 		DefaultTimeout:   5 * time.Second,
 		DrainDelay:       5 * time.Second,
-		DrainTimeout:     35 * time.Second, // longer than MaxTimeout, so that every call can finish
+		DrainTimeout:     35 * time.Second, // longer than MaxTimeout, so that calls in flight can normally finish
 		headerTimeout:    readHeaderTimeout,
 		bodyTimeout:      readBodyTimeout,
 	}
