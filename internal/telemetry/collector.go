@@ -134,8 +134,8 @@ func (ch scrape) collectPool(s pool.Stats) {
 }
 
 // collectBrokers reports the connections and the reachability of each broker. While a broker is changing its address, two
-// endpoints can have the same node id. They are reported as one broker, because a duplicate series would make Prometheus
-// reject the scrape.
+// endpoints can have the same node id. They are reported as one broker, because the Prometheus registry treats a duplicate
+// series as an error, and drops it.
 func (ch scrape) collectBrokers(all []pool.BrokerStatus) {
 	type sum struct{ inUse, idle, reachable int }
 	slices.SortFunc(all, func(a, b pool.BrokerStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })

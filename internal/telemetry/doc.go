@@ -1,6 +1,6 @@
 // Package telemetry provides Prometheus metrics, OpenTelemetry traces, and the trace ids in log lines. The other packages
-// depend on neither library. They either report to an interface such as service.Observer, or keep their own counters,
-// which each scrape reads.
+// don't import the Prometheus or OpenTelemetry libraries. Instead, they call this package (as package server does), report
+// to an interface such as service.Observer, or keep their own counters, which each scrape reads.
 //
 // To keep the number of series small, keys, addresses and user agents are never labels. Most label values come from tables
 // in this program, and a value that is not in the table becomes "other". Node ids have no such table, because they come

@@ -26,8 +26,8 @@ type Metrics struct {
 // Build identifies the version and the commit from which the binary was built.
 type Build struct{ Version, Commit string }
 
-// NewMetrics creates the metrics that don't belong to a Kafka cluster. The methods Cluster, Certificates and Ready add
-// the rest. If byCluster is true, the metrics of each cluster get the label "cluster".
+// NewMetrics creates the metrics for calls, limits, the build, the Go runtime and the process. The methods Cluster,
+// Certificates and Ready add the rest. If byCluster is true, the metrics of each Kafka cluster get the label "cluster".
 func NewMetrics(build Build, byCluster bool) *Metrics {
 	m := &Metrics{registry: prometheus.NewRegistry(), byCluster: byCluster}
 	m.calls = newCallMetrics(m.registry)

@@ -43,8 +43,8 @@ type TracingConfig struct {
 	Exporter sdktrace.SpanExporter
 }
 
-// Tracing creates three kinds of spans: one for each traced call, one for each batch of lookups that includes the call's
-// keys, and one for each attempt to send that batch to a broker. It implements service.Tracer.
+// Tracing creates three kinds of spans: one for each traced call, one for each batch of lookups that is sent with the
+// call's keys, and one for each attempt to send that batch to a broker. It implements service.Tracer.
 //
 // Spans never contain a key, because keys often include customer names, and more people can see traces than logs.
 type Tracing struct {
