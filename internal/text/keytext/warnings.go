@@ -85,7 +85,7 @@ func warningsOf(keys []string, kinds []oddity) []Warning {
 }
 
 // ListWarnings is like Warnings, for keys that were read one per line. It also warns about lines that look like a
-// comment, and about a first line that looks like a table header.
+// comment. If there are several lines, it also warns if the first one looks like a table header.
 func ListWarnings(lines []string) []Warning {
 	warnings := warningsOf(lines, listOddities)
 	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
