@@ -13,9 +13,10 @@ import (
 // Quote quotes text as a single word for bash and zsh. The result contains only visible characters and spaces, so it is
 // safe to print.
 //
-// The result works in every POSIX shell, unless the text has invisible characters or invalid UTF-8. Quote escapes those
-// with the $'…' syntax, which some shells, such as dash, lack. In such a shell, the command gets a garbled argument. This
-// is still safe: the shell neither splits the argument nor executes any part of it.
+// The result works in every POSIX shell, unless the text has invisible characters, invalid UTF-8 or the replacement
+// character U+FFFD. Quote escapes such text with the $'…' syntax, which some shells, such as dash, lack. In such a shell,
+// the command gets a garbled argument. This is still safe: the shell neither splits the argument nor executes any part of
+// it.
 //
 // Quote doesn't reject NUL bytes, although no command can receive one in an argument. Callers must check for them before
 // printing a command, as [Line] does.
