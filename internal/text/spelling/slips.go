@@ -30,8 +30,9 @@ func NewTyped(name string) *Typed {
 // Folded is a name in lower case, without separators and invisible characters.
 type Folded string
 
-// Fold returns name in lower case, without separators and invisible characters. To compare one known name with many
-// [Typed] names, fold the known name once, and pass the result to [Typed.SlipsTo].
+// Fold returns name in lower case, without separators (dashes, underscores, dots and whitespace) and without invisible
+// characters such as control characters. To compare one known name with many [Typed] names, fold the known name once, and
+// pass the result to [Typed.SlipsTo].
 func Fold(name string) Folded {
 	folded := make([]byte, 0, len(name))
 	for _, r := range name {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// Plain returns text without surrounding whitespace and quotes. Both get there by accident: Docker keeps the quotes in
-// an env file, and pasted text often includes spaces.
+// Plain removes what often surrounds a value by accident: a leading byte order mark, whitespace and one pair of quotes.
+// For example, Docker keeps the quotes in an env file, and pasted text often includes spaces. Plain keeps the quotes if
+// the same quote character also occurs between them.
 func Plain(text string) string {
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	for _, quote := range []string{`"`, `'`} {
