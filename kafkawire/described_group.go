@@ -74,8 +74,8 @@ func (s *assignmentCodec) memberArray(c *codec, g *DescribedGroup, fields func(*
 	})
 }
 
-// check makes encoding fail if any string of the group is too long. It also checks strings that this response type
-// doesn't write, so that all responses that describe groups reject the same input.
+// check makes encoding fail if a string of the group is too long. It also checks strings that only the other response
+// types write, so that all four responses that describe groups reject the same input.
 func (g *DescribedGroup) check(c *checker) {
 	c.string("GroupId", g.ID)
 	c.string("GroupState", g.State)

@@ -1,6 +1,6 @@
 // Package kafkawire encodes and decodes the few Kafka messages that coordsvc needs. It works with Kafka 0.8.2 to 4.4.
-// [Supported] returns the versions that it implements of each API. It can encode and decode both requests and responses,
-// so test brokers use the same code.
+// [Supported] returns the versions of each API that the package implements. The package can encode and decode both
+// requests and responses, so test brokers use the same code.
 //
 //   - ApiVersions, SaslHandshake and SaslAuthenticate open a connection.
 //   - FindCoordinator returns the broker that coordinates a key, such as a group id or a transactional id.

@@ -8,7 +8,7 @@ package kafkawire
 //	Topics          []Topic   v2 to v7; null selects all
 //	  Name          string
 //	  Partitions    []int32
-//	  tagged fields
+//	  tagged fields           v6 and later
 //	Groups          []Group   v8 and later; exactly one
 //	  GroupId       string
 //	  Topics        []Topic   as above

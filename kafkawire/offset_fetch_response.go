@@ -12,8 +12,8 @@ package kafkawire
 //	    LeaderEpoch int32     v5 and later; encoded as -1, skipped when decoding
 //	    Metadata    string    encoded as null, skipped when decoding
 //	    ErrorCode   int16
-//	    tagged fields
-//	  tagged fields
+//	    tagged fields         v6 and later
+//	  tagged fields           v6 and later
 //	Groups          []Group   v8 and later; exactly one
 //	  GroupId       string
 //	  Topics        []Topic   as above

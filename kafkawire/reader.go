@@ -12,7 +12,7 @@ import (
 const maxStringLength = math.MaxInt16
 
 // A reader decodes the bytes of one message. It keeps the first error in err, and from then on behaves as if no bytes
-// were left. Every later read returns a zero value, so callers only need to check for an error once, at the end.
+// were left. Every later read returns a zero value or null, so callers only need to check for an error once, at the end.
 type reader struct {
 	src            []byte
 	text           string // a copy of src, made when the first string is read; decoded strings are slices of it
@@ -20,7 +20,7 @@ type reader struct {
 	flexible       bool
 	copyEachString bool // copy each string into r.kept instead of slicing r.text; set it if most of src is not needed
 	kept           strings.Builder
-	numbers        blocks[int32] // allocates all decoded []int32 lists
+	numbers        blocks[int32] // lets decoded []int32 lists share allocations
 
 	message string
 	version Version
