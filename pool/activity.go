@@ -28,7 +28,7 @@ func (c clock) timeOf(at int64) time.Time {
 // connections to the broker update these fields, without a lock.
 type activity struct {
 	clock             clock
-	inFlight          atomic.Int32  // how many exchanges (batches of requests) are in progress
+	inFlight          atomic.Int32  // exchanges (batches of requests) in progress, except those expected to be slow
 	waitingSince      atomic.Int64  // the later of two times: when inFlight rose from 0, and the last response
 	respondedAt       atomic.Int64  // when the last response came
 	servedAt          atomic.Int64  // when the last response came on a ready connection

@@ -312,9 +312,10 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The two broker lists have no address in common. That suggests two clusters, unless they come from two listeners of one
-	// cluster. In that case, the lists would share a node id. Both responses would also have a cluster id, because any Kafka
-	// version that allows two listeners with the same security protocol is new enough to report one.
+	// The two broker lists have no address in common. That suggests two clusters, unless the lists come from two listeners
+	// of one cluster. In that case, the lists would share a node id. Both responses would also have a cluster id: the pool
+	// uses the same security protocol at both addresses, and any Kafka version that allows two listeners with the same
+	// protocol is new enough to report a cluster id.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -38,8 +38,9 @@ var errReplaced = errors.New("a new connection has replaced this one")
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
-	// An ordinary coordinator lookup needs no ping, because the service retries a slow lookup on another broker. A
-	// connection that has just delivered a response needs none either.
+	// An ordinary coordinator lookup needs no ping, because the service retries a slow lookup on another broker. A few
+	// other cheap requests, such as DescribeCluster, count as lookups here. No ping is needed either if the broker has
+	// already responded on this lease.
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
 	}

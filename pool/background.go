@@ -127,7 +127,7 @@ func (c *Cluster) startDueWork() int64 {
 		switch due := c.pingDue(b, now); {
 		case now < due:
 			next = min(next, due)
-		case !refreshing: // a Metadata refresh that has just begun may need the idle connection, so the ping waits
+		case !refreshing: // ping now, unless a Metadata refresh has just begun and may need the idle connection
 			b.pinging, b.pingedAt = true, now
 			c.work.Add(1)
 			go c.ping(b, c.takeFrom(b, &Want{}, now).res)

@@ -43,7 +43,7 @@ type broker struct {
 	lanes            map[kafkawire.APIKey]*lane
 	rack             string
 	bootstrap        bool                       // this is a bootstrap address
-	discovered       bool                       // Metadata lists this address
+	discovered       bool                       // Metadata lists this address; always false with discovery off
 	removed          bool                       // the pool has dropped this address
 	listedAt         int64                      // when Metadata began to list this address
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1

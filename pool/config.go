@@ -45,7 +45,7 @@ type Config struct {
 
 	// RequestTimeout is the maximum wait for each response on a ready connection. If requests are pipelined, the wait starts
 	// when the previous response arrives. If the broker is throttling the connection, the wait starts when the throttling
-	// ends. Default 10s. The caller's context may end the wait earlier.
+	// ends. Default 10s. The caller's context may end the wait earlier. SASL re-authentication uses DialTimeout instead.
 	RequestTimeout time.Duration
 
 	// MaxAPIVersions is the highest version of the ApiVersions request to send when opening a connection. Zero means version

@@ -22,8 +22,8 @@ import (
 const connectSteps = 20
 
 // hedgeAfter is how long a dial may take before the pool also dials another broker, so that a host that drops packets
-// doesn't delay the waiting callers for a whole dial timeout. Slow DNS has a shorter limit, hedgeSlowDNSAfter. The pool
-// also uses hedgeAfter to decide when a ping is late (see alive.go).
+// doesn't delay the waiting callers for a whole dial timeout. A dial to a bootstrap address that is waiting for DNS has a
+// shorter limit, hedgeSlowDNSAfter. The pool also uses hedgeAfter to decide when a ping is late (see alive.go).
 const hedgeAfter = 250 * time.Millisecond
 
 // dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller

@@ -30,9 +30,10 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. It need not be the
 	// broker that refused: it may be a SOCKS5 proxy that is down, or the address that [Config.AddressMap] substitutes.
 	LastRefused time.Time
-	// DialError is nil unless the last attempt to connect failed. It then holds the broker's most recent error: usually that
-	// of the dial, but possibly that of a later request. For a broker that has never worked (see Worked), an attempt also
-	// counts as failed if the broker accepts the connection and then hangs up without a response.
+	// DialError is set when an attempt to connect fails, and cleared when a later attempt succeeds. It holds the broker's
+	// most recent error: usually that of the dial, but possibly that of a later request. For a broker that has never worked
+	// (see Worked), an attempt also counts as failed if the broker accepts the connection and then hangs up without a
+	// response. For such a broker, a successful dial is not enough: DialError stays set until Worked becomes true.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool

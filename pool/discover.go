@@ -17,8 +17,8 @@ import (
 
 const (
 	// refreshInterval is the usual interval between Metadata refreshes, before jitter. Some events, such as a failed dial,
-	// can cause an earlier refresh. The interval is short for two reasons. First, the pool uses a restarted broker only
-	// after a refresh lists it again. Second, a broker that has lost contact with the controllers returns stale
+	// can cause an earlier refresh. The interval is short for two reasons. First, the pool normally uses a restarted broker
+	// only after a refresh lists it again. Second, a broker that has lost contact with the controllers returns stale
 	// coordinators, and the pool needs fresh Metadata to notice this and drop the broker.
 	refreshInterval = 3 * time.Second
 	// rebootstrapAfter is how long the pool goes without a response from any broker before it forgets the discovered

@@ -73,8 +73,9 @@ package pool
 //	address_*.go    check whether each address leads to the right broker and cluster
 //
 // The fields of a Cluster and their lock are in state.go. The status reports for operators are in status.go. Package
-// internal/kafkaconn implements a single connection. Never dial while holding the pool's lock, because a dial can take
-// that lock through the callback [kafkaconn.Config.Check].
+// internal/kafkaconn implements a single connection. Never run or wait for a dial while holding the pool's lock, because a
+// dial can take that lock through the callback [kafkaconn.Config.Check]. [Cluster.dial] is safe under the lock, because it
+// runs the dial in a new goroutine.
 //
 // Dials belong to the pool, and not to the callers that wait for them. If a caller is canceled, the dial that it caused
 // continues. A free connection goes to the first waiting caller that can use it, no matter who caused the dial.

@@ -79,7 +79,8 @@ func isLocalFailure(err error) bool { return IsDNSFailure(err) || IsOutOfFiles(e
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 
 // ClosedOn reports whether a request failed because the peer closed the connection, and returns the request's API. Typical
-// causes are that the broker has stopped, or that a proxy blocks this API.
+// causes are that the broker has stopped, or that a proxy blocks this API. ClosedOn returns false if err blames SASL for
+// the closed connection, or combines the failures of several attempts.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
 
 // mayBeBlocked reports whether err could come from a proxy that forbids the request's API. The broker itself may then be

@@ -9,24 +9,25 @@ import (
 // This file decides how the pool treats a broker that has a problem. The pool can react in two ways. "Avoided" means that
 // it uses the broker only as a last resort. "No dial" means that it adds no connections, but keeps using the open ones.
 // Checks such as [Cluster.CheckCertificates] may still dial. The table below gives the reaction to each problem, and its
-// duration. An indented row is a special case of the row above.
+// duration. A row that starts with "-" is a special case of the last row without a "-". An indented line continues a row.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
 //	a dial failed                             no dial                      after 0.1 s, 0.2 s, ... 1 s
-//	  in the TLS handshake                    no dial                      after 1 s, 2 s, 4 s, 5 s
-//	  in the SASL authentication, unless it   no dial                      after 1 s, 2 s, ... 30 s
-//	    is a [LoginOutageError]
-//	  and no other connection is open         avoided                      a dial succeeds
+//	- with the kind [TLSFailed]               no dial                      after 1 s, 2 s, 4 s, 5 s
+//	- with the kind [SASLFailed], unless it   no dial                      after 1 s, 2 s, ... 30 s
+//	  is a [LoginOutageError]
+//	- and no other connection is open         avoided                      a dial succeeds, and the broker has
+//	                                                                         worked (see [Contact.Worked])
 //	it closed a connection instead of         not avoided: the pool        the next dial decides
 //	  responding                                closes idle connections too
-//	  and has never responded to more         avoided                      it responds to more than ApiVersions
+//	- and has never responded to more         avoided                      it responds to more than ApiVersions
 //	  than ApiVersions
 //	a request timed out, or its response      avoided                      it responds to any request (the
 //	  was invalid                                                          pool pings it every second)
 //	a response has been due for 0.5 s         avoided                      it responds
 //	two or more lookups failed in a row       avoided                      after 1 s, 2 s, ... 30 s
-//	  by closed connections, and it has       also no dial                 after 0.1 s, 0.2 s, ... 1 s
+//	- by closed connections, and it has       also no dial                 after 0.1 s, 0.2 s, ... 1 s
 //	  never returned a coordinator
 //	its quota throttles us (KIP-219)          avoided, but still reported  the end of the throttle time
 //	                                            as reachable; the

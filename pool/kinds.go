@@ -104,7 +104,8 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 }
 
 // isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). requestKinds marks such a
-// caller's Metadata requests as slow, which allows larger responses. The caller can limit its memory with [Admit].
+// caller's Metadata requests as slow, unless they are as small as a ping. A slow request may have a larger response, and
+// the caller can limit the memory for it with [Admit].
 func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {

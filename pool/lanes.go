@@ -79,7 +79,8 @@ type oneHandlerKey struct{}
 // A request that waits for ZooKeeper can keep its thread blocked even after its connection breaks. A retry could block a
 // second thread. So after such a break, ZooKeeper requests that use the returned context fail until one of these happens:
 //   - A response to another caller shows that ZooKeeper works.
-//   - The broker with the blocked thread leaves the cluster.
+//   - The broker that got the last ZooKeeper request leaves the cluster. That is the broker with the blocked thread,
+//     unless another caller has sent such a request to a different broker since.
 //   - A caller passes the lost request to [Cluster.ForgetLookup] (FindCoordinator only).
 //   - 30 seconds pass. This applies only if the connection broke before the request became slow (see slowAfter), because
 //     the broker may then just have restarted. A request that was already slow has probably blocked its thread.

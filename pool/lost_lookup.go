@@ -26,7 +26,8 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 // UnansweredLookup returns a lookup (a FindCoordinator request) that may be stuck in a broker, or nil. A lookup can get
 // stuck if the broker tries to create an internal topic while ZooKeeper is down (see [Lease.ExpectZooKeeper]). While it
 // may be stuck, the pool holds back other requests that need ZooKeeper. A lookup is reported only after its caller has
-// given up or its connection was lost. After such a loss, the result may instead be a newer lookup that needs ZooKeeper.
+// given up or its connection was lost. The pool remembers only the last request that needed ZooKeeper, so after a lost
+// connection, the result may instead be a newer lookup, or nil.
 //
 // If the broker turns out not to be stuck, call [Cluster.ForgetLookup], so that the pool stops holding back requests. If
 // several slow requests have lost their connections, UnansweredLookup reports none of them. The pool must then keep

@@ -268,8 +268,9 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records the outcome of a request whose caller has given up: either the response arrived (err is nil), or the
-// connection was lost. It returns true if a request that seemed blocked (see isSlow) got its response after all.
+// noteEnd records the outcome of a request that [Cluster.awaitResponse] has taken over: either the response arrived (err
+// is nil), or the connection was lost. It returns true if a request that seemed blocked (see isSlow) got its response
+// after all.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -290,8 +291,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget tells the lane that broker b has left the cluster. A blocked thread on b no longer matters, so the lane stops
-// waiting for a late response from b, and no longer refuses requests because of b.
+// forget tells the lane that broker b has left the cluster, so a blocked thread on b no longer matters. If the lane's last
+// request went to b, the lane stops waiting for a late response, and ends any pause. Otherwise forget does nothing.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -320,8 +321,9 @@ func (ln *lane) closeIfSlow(b *broker) {
 	}
 }
 
-// awaitResponse takes over a request whose caller has given up. It keeps the lane occupied and the connection open in
-// the background, until the broker responds or the connection ends.
+// awaitResponse takes over a request that is still unanswered after its exchange has failed, for example because the
+// caller gave up or the connection broke. It keeps the lane occupied and the connection open in the background, until the
+// broker responds or the connection ends.
 func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn, api kafkawire.APIKey) {
 	ctx, abandon := context.WithCancel(c.base)
 	context.AfterFunc(ctx, cn.Close)

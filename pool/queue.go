@@ -95,7 +95,8 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	return grant{}, w
 }
 
-// tryTake takes an idle connection if there is one.
+// tryTake takes an idle connection without waiting. It returns false if the pool is closed, or if no suitable connection
+// is idle (see [Cluster.nextIdle]).
 func (c *Cluster) tryTake(want Want) (grant, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -515,8 +516,8 @@ func tooOld(highest *conn, least kafkawire.Version) error {
 			least, highest.Versions().FindCoordinator, highest.Addr())}
 }
 
-// notListed returns the error for a broker that Metadata does not list. If Metadata listed the broker earlier, the error
-// says that it is down. The caller holds c.mu.
+// notListed returns the error for a broker that Metadata does not list. If want has a node id that the pool remembers from
+// earlier Metadata, the error says that the broker is down. Otherwise it wraps [ErrUnknownBroker]. The caller holds c.mu.
 func (c *Cluster) notListed(want *Want) error {
 	if want.Node != nil {
 		if d, ok := c.departed[*want.Node]; ok {

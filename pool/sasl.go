@@ -20,7 +20,7 @@ type SASL = kafkaconn.SASL
 //	Principal  the client's principal
 //	Token      the first token, which does not ask for mutual authentication
 //	Answer     checks the broker's token, and returns the client's final token
-//	Refused    called if the authentication fails, so that the next attempt does not use the same ticket
+//	Refused    called if the exchange of tokens fails with [SASLFailed], so that the next attempt uses a new ticket
 type KerberosLogin = kafkaconn.KerberosLogin
 
 // A LoginOutageError means that the service that issues the credentials is unreachable or overloaded. The functions in

@@ -45,7 +45,7 @@ type Cluster struct {
 	brokers      []*broker
 	byAddr       map[string]*broker  // the brokers by lowercase host:port, see endpointKey
 	byNode       map[int32][]*broker // the brokers by node id; indexNodes rebuilds it
-	discovered   int                 // the number of brokers that Metadata lists
+	discovered   int                 // the number of distinct addresses of the discovered brokers
 	rotation     int                 // round-robin counter: where the next search of brokers starts
 	idle         int                 // idle connections, of all brokers
 	dialing      int                 // dials in progress

@@ -19,15 +19,15 @@ const (
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
 	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding, or its
-	// address leads to another broker. The ListBrokers RPC also gives this state to a broker that is cut off from the
-	// controllers, even if no connection is open.
+	// address leads to another broker. The ListBrokers RPC also uses this state in place of BrokerDown for a broker that
+	// is cut off from the controllers, because such a broker is still running.
 	BrokerSuspect
 	// BrokerDown means that the broker has had an error, and the pool has no working connection to it. The brokers in
 	// [Cluster.Departed] have this state too.
 	BrokerDown
 )
 
-// BrokerStatus describes a broker. It can be compared with ==.
+// BrokerStatus describes a broker. It has pointer fields, so == can't tell whether a broker's status has changed.
 type BrokerStatus struct {
 	NodeID int32 // -1 if the id is not known
 	Host   string
@@ -198,8 +198,9 @@ func (c *Cluster) OffersNoACLs() bool {
 	return connected
 }
 
-// Known returns how many brokers the pool has discovered. If it has discovered none, or cannot connect to any of them,
-// Known counts all of the pool's addresses instead, including the bootstrap addresses.
+// Known returns how many brokers the pool has discovered. Brokers that advertise the same address count as one. If the
+// pool has discovered no brokers, or cannot connect to any of them, Known counts all of the pool's addresses instead,
+// including the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

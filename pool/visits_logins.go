@@ -21,9 +21,9 @@ const (
 	// firstLoginPause is the wait after the broker first refuses a login at an address where logins used to work. It is
 	// short, because the refusal may end soon: a newly rotated password may just not have reached Kafka yet.
 	firstLoginPause = 2 * time.Minute
-	// secondLoginPause is the wait after the second refused login. A typical lockout policy forgets failed logins after 30
-	// minutes, so this pause is a little longer. Otherwise, several coordsvc instances that share an account could together
-	// lock it.
+	// secondLoginPause is the wait if the login is refused again after the first pause has ended. A typical lockout policy
+	// forgets failed logins after 30 minutes, so this pause is a little longer. Otherwise, several coordsvc instances that
+	// share an account could together lock it.
 	secondLoginPause = 32 * time.Minute
 	// longLoginPause is the longest wait between a refused login and the next check of that bootstrap address. The pool
 	// waits this long in three cases (see [logins.beginPause]):
@@ -39,7 +39,7 @@ type logins struct {
 	wasClosed         bool          // the last connection closed during the login
 	refusedUntil      int64         // when the pause after a refused login ends; 0 if there is no pause
 	pause             time.Duration // the length of the last pause; 0 after a successful login
-	refusedCredential string        // the refused password or token; empty if there was none
+	refusedCredential string        // the refused password or token, if any; cleared if the issuer won't give a new one
 	refusedByIssuer   bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
