@@ -31,8 +31,9 @@ var (
 // proveAge finds out whether a server ignored ApiVersions because it is older than Kafka 0.10. If so, it returns
 // noAPIVersions. Otherwise it returns the version in which to send ApiVersions requests to the server.
 //
-// To tell old from new, proveAge sends a Metadata v1 request. An old server ignores the requested version, and responds in
-// the v0 format (see ageProof). Don't use FindCoordinator instead of Metadata here, because it can create a topic.
+// To tell old from new, proveAge sends a Metadata v1 request. A response in the v0 format proves that the server is old
+// (see ageProof). If the server hangs up or stays silent instead, its age is unknown, and proveAge returns errAgeUnproven.
+// Don't use FindCoordinator instead of Metadata here, because FindCoordinator can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large

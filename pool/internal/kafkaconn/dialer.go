@@ -24,7 +24,7 @@ type Config struct {
 	SoftwareName    string
 	SoftwareVersion string
 	DialTimeout     time.Duration // for the dial, the TLS handshake and each response during Connect
-	RequestTimeout  time.Duration // for each response on a ready connection
+	RequestTimeout  time.Duration // for each response on a ready connection, but a SASL renewal uses DialTimeout
 	MaxAPIVersions  kafkawire.Version
 	TLS             func() *tls.Config
 	SASL            *SASL

@@ -203,12 +203,14 @@ func (c *Conn) receive(x *exchange) error {
 // These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of its frame, and
 // a hostile server can choose content that takes as much memory as possible. So each limit is only a little above what a
 // real broker may send.
+//
+// [Conn.maxResponse] decides which limit applies to a response.
 const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size
 	batchFactor     = 128       // high, because a short key may get a long host name or error message
 	maxOther        = 2 << 20   // other small responses: this plus twice the request size; fits 10,000 keys of 200 bytes
-	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
+	maxAllTopics    = 8 << 20   // Metadata before v10, which may list all topics; fits 150,000 partitions with 3 replicas
 	maxSlow         = 32 << 20  // with Conn.Slow, unless MaxListBytes applies; enough for Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the context has an Admit function, which limits the memory itself
 )

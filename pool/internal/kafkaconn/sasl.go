@@ -88,7 +88,7 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	if err := s.handshake(); err != nil {
 		return err
 	}
-	begun := time.Now() // read before the broker starts the session, so that we never overestimate the time left
+	begun := time.Now() // take the time before the broker starts the session, so we never overestimate the time left
 	if err := s.converse(conv); err != nil {
 		if g, ok := conv.(*gssapi); ok && KindOf(err) == SASLFailed {
 			g.Refused()

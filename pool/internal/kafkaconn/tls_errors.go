@@ -242,7 +242,8 @@ func isAlert(err error) bool {
 	return errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error")
 }
 
-// explainAlert returns an error that says why the broker ended TLS, during the handshake or later.
+// explainAlert returns an error that explains a TLS alert, during the handshake or later. The alert may come from the
+// broker or from our own side (see isAlert).
 func (h *handshake) explainAlert(err error) error {
 	var op *net.OpError
 	errors.As(err, &op)
