@@ -36,7 +36,8 @@ type Finder struct {
 	// byPartition speeds up a call with many keys. Keys in the same partition of the internal topic have the same
 	// coordinator, so it is often enough to look up a few keys per partition.
 	byPartition *byPartition
-	// waiting is the number of keys that all calls together are waiting for.
+	// waiting is the total number of keys in all calls in progress. A key counts until its call returns, even if the key
+	// already has its result.
 	waiting atomic.Int64
 
 	// batchCtx is the context in which all batches run. A batch serves many calls, so it can't use one caller's context.

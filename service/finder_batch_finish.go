@@ -132,8 +132,9 @@ func (b *batch) decide(i, brokers int) decision {
 	return decide(e, a)
 }
 
-// retry queues the batch's keys for another attempt, except those that no call is waiting for. Its argument is the number
-// of known brokers. The caller holds Finder.mu.
+// retry queues the batch's keys for another attempt if a call is still waiting for them. That leaves out the keys with a
+// final result, because [batch.deliver] has already passed those results to the calls. The argument is the number of known
+// brokers. The caller holds Finder.mu.
 func (b *batch) retry(brokers int) {
 	later := map[int][]*lookup{} // grouped by the number of earlier retries, which determines the pause
 	retried := 0

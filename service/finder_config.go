@@ -15,8 +15,8 @@ type FinderConfig struct {
 	PipelineWindow int
 	// RequestTimeout is the longest that the Finder waits for a broker to answer one batch of keys. The default is 10s.
 	RequestTimeout time.Duration
-	// MaxWaitingKeys is the maximum number of keys that all calls together may be waiting for. [Finder.Find] refuses a
-	// call that would exceed it. The default is 1,000,000.
+	// MaxWaitingKeys limits the total number of keys in all calls in progress. Every key of a call counts until the call
+	// returns. [Finder.Find] refuses a call that would exceed the limit. The default is 1,000,000.
 	MaxWaitingKeys int
 	// Observer and Tracer turn what the Finder does into metrics and spans. Both are optional.
 	Observer Observer

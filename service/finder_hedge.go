@@ -11,7 +11,8 @@ import "time"
 // when the batch begins.
 //
 //   - A broker that is silent on all connections seems frozen. If there is another broker, the Finder hedges after half
-//     of the most urgent call's remaining time. This delay is at least 0.25 s and at most 1 s.
+//     of the most urgent call's remaining time, or after half of RequestTimeout if that is shorter. This delay is at least
+//     0.25 s and at most 1 s.
 //   - Otherwise the Finder is more patient, and hedges after half of the least urgent call's remaining time. This delay
 //     is raised to at least 1 s, and then capped at RequestTimeout.
 //
@@ -57,7 +58,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups.
+// timeLeft returns the shortest and the longest time until a deadline, among the calls that have joined the lookups. A call
+// that has stopped waiting still counts until [lookup.wanted] removes it.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	// Start at requestTimeout, so that the shortest time never exceeds it.
 	shortest = requestTimeout
@@ -104,8 +106,9 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the batch's unanswered keys again, so that another broker can answer while this batch keeps
-// waiting. The caller holds Finder.mu.
+// sendElsewhere queues the batch's keys again if a call is still waiting for them, so that another broker can answer while
+// this batch keeps waiting. That includes keys that this broker has already answered with an error that needs a retry. The
+// caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

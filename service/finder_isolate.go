@@ -169,8 +169,9 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest records that a request got no valid response, so that a key that keeps causing such failures can be
-// found. It counts the failure against each lookup that was in the request, and returns those lookups.
+// countLostRequest records that a request got no valid response, or is so late that its batch is being hedged. The count
+// helps to find a key that keeps causing such failures. countLostRequest counts the failure against each lookup that was in
+// the request, and returns those lookups.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	// If the batch pipelined one request per key, count only the first unanswered request as lost. A broker reads requests
 	// in order, so it never read the rest.

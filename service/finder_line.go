@@ -99,8 +99,8 @@ func (n *line) first() *lookup {
 }
 
 // take removes and returns the lookups for the next batch to the given broker. Batches alternate between the short and the
-// long queue (see [line]). A batch is full when it has limit lookups, or when its keys reach maxBatchBytes. Two kinds of
-// lookups are left for a later batch:
+// long queue (see [line]). A batch is full when it has limit lookups, when its keys reach maxBatchBytes, or when it
+// reaches the batch size limit (atMost) of one of its lookups. Two kinds of lookups are left for a later batch:
 //   - Those that have already tried this broker.
 //   - Those that need a smaller batch, because the key may be causing failures (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {

@@ -21,7 +21,7 @@ type Result struct {
 	AnsweredBy string
 
 	final        bool // no later result replaces this result
-	forPartition bool // the broker has no authorizer, so all keys of the partition have this result
+	forPartition bool // the broker is known to have no authorizer, so other keys of the partition may share this result
 }
 
 // Coordinator is a broker, with the address that it advertises on the listener that coordsvc uses.

@@ -35,7 +35,8 @@ const (
 // message. Each Contract is one row of the error contract, the table of errors that clients can rely on.
 type Contract struct {
 	Reason Reason
-	// Kafka is true if the reason is a Kafka error code, which is then in Code.
+	// Kafka is true if the failure has a Kafka error code, which is then in Code. The reason alone doesn't show this. For
+	// example, coordsvc reports UNSUPPORTED_VERSION without a code if it shares no FindCoordinator version with the server.
 	Kafka bool
 	Code  kafkawire.ErrorCode
 	// Retriable means that the failure may be temporary, so repeating the same lookup later may succeed. The Finder itself

@@ -86,7 +86,7 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
 	ctx, end := s.memory.BeginCall(ctx)
-	defer end() //nolint:errcheck // a read without memory counts nothing
+	defer end() //nolint:errcheck // running out of memory cancels ctx, so the read has already seen the failure
 
 	w := new(healthSnapshot)
 	view, err := watch.Read(ctx)

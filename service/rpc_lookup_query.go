@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The service checks for cut-off brokers as soon as the results arrive, so that there is still time to repeat the
-	// lookup. If a broker is cut off after that check, staleSource is not updated.
+	// The service checks for cut-off brokers before it builds the response, so that there is still time to repeat a plain
+	// lookup (see replaceIfStale). If a broker is cut off after that check, staleSource is not updated.
 	staleSource string
 }
 

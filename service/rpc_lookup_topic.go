@@ -9,8 +9,9 @@ import (
 )
 
 // guardInternalTopic refuses lookups that could do harm. If an internal topic such as __consumer_offsets is missing, a
-// lookup makes the broker create it. A read-only lookup must never cause that. Other lookups are refused if the creation
-// hangs on ZooKeeper, because each one would block a request handler thread on the broker.
+// lookup makes the broker create it, which must never happen if the caller has set q.readOnly. Even without that option,
+// lookups are refused while the topic's creation is stuck waiting for ZooKeeper, because each of them would block a request
+// handler thread on the broker.
 //
 // If the lookup may be sent, both return values are nil. Otherwise guardInternalTopic returns either one failed Result per
 // key, or a gRPC status error for the whole call.
