@@ -12,7 +12,8 @@ import (
 )
 
 // askCoordinators handles the keys that have no [Finding] (diagnosis) yet. It asks each key's coordinator about the key,
-// and sets the key's finding and description. It asks all coordinators in parallel, on one connection each.
+// and sets the key's finding and description. It asks all coordinators in parallel, and uses one connection at a time for
+// each coordinator.
 func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {

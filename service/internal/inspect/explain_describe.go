@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A Description is what a coordinator knows about a group or a transactional id. The fields without a comment are
+// A Description is what a coordinator knows about a group or a transactional id. The fields from Exists to OtherType are
 // documented at the message KeyDescription in coordinators.proto.
 type Description struct {
 	Exists                bool
@@ -52,7 +52,8 @@ type Description struct {
 	ShareState *Explanation
 
 	// The field consumed lists the topics that are assigned to the group's members. It is nil if the group has more topics
-	// than coordsvc keeps, or if the call has more than [MaxDetailed] keys.
+	// than coordsvc keeps, or if the call has more than [MaxDetailed] keys. It is always empty for a streams group, whose
+	// assignments consist of tasks instead of partitions.
 	consumed []kafkawire.GroupTopic
 	// The field subscription holds what [Inspector.checkTopics] needs to know about the group's topics. It is set only for a
 	// stable group, in a call with at most [MaxDetailed] keys.

@@ -21,8 +21,9 @@ type Found struct {
 	Doubtful bool
 }
 
-// A LookUp finds the coordinators of keys on the given connection, without retrying, and returns one result per key. The
-// error wraps [kafkawire.ErrKeyType] if the broker does not support the key type.
+// A LookUp finds the coordinators of keys on the given connection, and returns one result per key. It retries only if one
+// bad key may have failed a whole request. The error wraps [kafkawire.ErrKeyType] if the broker does not support the key
+// type.
 type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]Found, error)
 
 var errDoubtful = errors.New("another broker may have better results")

@@ -130,9 +130,9 @@ func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, sus
 	return remaining, err
 }
 
-// partitionsToFetch returns the partitions to ask about in a group's next OffsetFetch request. At first, these are all
-// partitions of the topics that the group consumes. Later, they are only those on which the group may still be stuck
-// (see [pendingOffsets]).
+// partitionsToFetch returns the partitions to ask about in a group's next OffsetFetch request. At first, these are the
+// partitions of each topic that the group consumes, from 0 up to the highest assigned one. Later, they are only those on
+// which the group may still be stuck (see [pendingOffsets]).
 //
 // partitionsToFetch returns nil if it doesn't know the group's topics, or if they have too many partitions. The request
 // then names no partitions, and Kafka returns only those that have a committed offset. That is a last resort, because it

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file finds partitions without an owner, that is, partitions that a group has assigned to none of its members. That
-// can happen in a classic consumer group, where a client computes the assignment and Kafka doesn't check that it is
-// complete. coordsvc reports such a partition only after several checks in a row, because even a healthy, Stable group has
-// unassigned partitions between the two rounds of a cooperative rebalance.
+// This file finds partitions without an owner, that is, partitions that a group has not assigned to any member that
+// subscribes to their topic. That can happen in a classic consumer group, where a client computes the assignment and Kafka
+// doesn't check that it is complete. coordsvc reports such a partition only after several checks in a row, because even a
+// healthy, Stable group has unassigned partitions between the two rounds of a cooperative rebalance.
 
 // Unowned counts the partitions that aren't assigned to any member that subscribes to their topic. The other fields hint
 // at the cause.
@@ -36,8 +36,8 @@ type ownerWatch struct {
 	unowned map[*Explanation]map[string][]int32 // by group and topic
 }
 
-// checkOwners finds the partitions of each group that are assigned to no member, and records them in Description.Unowned.
-// It sends requests only to confirm that such partitions stay unassigned.
+// checkOwners finds the partitions of each group that aren't assigned to any subscriber of their topic, and records them
+// in Description.Unowned. It sends requests only to confirm that such partitions stay unassigned.
 func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, sizes topicSizes, how detail) {
 	byNode := map[int32]*ownerWatch{}
 	for _, e := range groups {

@@ -16,6 +16,7 @@ type brokerDefault struct {
 	// The field highest is the largest value that a broker reported, or 0 if none did.
 	highest int32
 	// notSeen says why a broker did not report its default min.insync.replicas, although the broker seems to be up.
+	// Ignore it unless notSeen.Failed is set, because it can hold a placeholder text even after a success.
 	notSeen Cause
 }
 
@@ -132,9 +133,10 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
 
-		// The broker is probably down if even the Metadata request failed, or if the config request failed and the broker had
-		// already missed this call's roll call. Record its default min.insync.replicas as unknown, and let package verdict
-		// decide whether that matters (see [Facts.Unread]).
+		// The broker is probably down if even the Metadata request failed. The same goes if the config request failed
+		// and the broker had already timed out in this call's roll call (see view_rollcall.go), unless the error says
+		// that a request may be stuck inside a broker (Overdue). If the broker is probably down, record its default
+		// min.insync.replicas as unknown, and let package verdict decide whether that matters (see [Facts.Unread]).
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Visibility says whether ACLs hide any of a broker's topics from coordsvc. Metadata omits such topics without an error.
-// The zero value means that no topic is hidden.
+// Visibility says whether ACLs hide any of a broker's user topics from coordsvc. Metadata omits such topics without an
+// error. The zero value means that no user topic is hidden.
 type Visibility struct {
 	// Hidden holds the names of the hidden topics. coordsvc must not reveal these names to its callers. The exception is
 	// Kafka's own topics, such as __remote_log_metadata.
@@ -55,7 +55,8 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 
 // guessFromRandomTopic guesses whether coordsvc sees all topics, when the search for hidden topics is incomplete. The
 // arguments are the result of trying to describe a randomly named topic. In practice, only a wildcard ACL matches a random
-// name. So if coordsvc may describe that topic, it probably sees all topics (see [Visibility.Likely]).
+// name. So if coordsvc may describe that topic, it probably sees all topics, and the result has [Visibility.Likely] set.
+// Likely stays false if the search ended in a failure, such as a timeout (see [Cause.Failed]).
 func (v Visibility) guessFromRandomTopic(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
@@ -69,7 +70,7 @@ func (v Visibility) guessFromRandomTopic(mayDescribeRandom bool, err error) Visi
 	}
 }
 
-// hiddenOn finds the topics that a broker stores and that coordsvc isn't authorized to describe.
+// hiddenOn finds the user topics that a broker stores and that coordsvc isn't authorized to describe.
 func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibility {
 	s := f.snapshot
 	soon, cancel := halfOf(ctx)

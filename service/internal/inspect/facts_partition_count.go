@@ -132,8 +132,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a request that asks one broker for the coordinators of all keys in s.keys. These keys are made up, so
-// ACLs may deny them. The request stores in allowed whether Kafka permitted the lookup. While allowed is false, the
-// request tries a single key first, and sends the whole list only if Kafka permits that key.
+// ACLs may deny them. The flag "allowed" remembers whether Kafka permitted the lookup, and the request updates it. While
+// the flag is false, the request tries a single key first, and sends the whole list only if Kafka permits that key.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.

@@ -20,9 +20,9 @@ type Survey struct {
 	// Gaps names the internal topics whose coordinators could not be tested, for example because a permission is missing. If a
 	// topic's keys were counted, its gap may be in Count.Gaps instead.
 	//
-	// Silence from a share coordinator also causes a gap. It doesn't count as a fault, because even a healthy coordinator of
-	// this type can be too slow to respond. Silence from a group or transaction coordinator causes no gap in this field. It
-	// is recorded in the topic's Responses instead.
+	// If a share coordinator doesn't respond, that also causes a gap. The broker doesn't count as faulty, because even a
+	// healthy share coordinator can be too slow to respond. If a group or transaction coordinator doesn't respond, the
+	// failure is recorded in the topic's Responses, and not in this field.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -133,7 +133,7 @@ func (s *Survey) discardProbeResults(topic *Topic) {
 		return
 	}
 	for _, node := range s.Counts[topic.KeyType].loading {
-		n := slices.Index(s.Loading, node) // a node appears once per key type, so remove only one entry
+		n := slices.Index(s.Loading, node) // remove only one entry, as the node may be loading other key types too
 		s.Loading = slices.Delete(s.Loading, n, n+1)
 	}
 }

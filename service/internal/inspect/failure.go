@@ -61,7 +61,9 @@ func isPlainTimeout(err error) bool {
 	return timedOut(err) && !isThrottled(err) && !failed(err).Overdue
 }
 
-// lackedConnection reports whether a request failed because coordsvc's own connections were busy or not open yet.
+// lackedConnection reports whether a request failed because coordsvc's own connections were busy or not open yet. It is
+// also true if the pool aborted the request to free a connection, or if the response didn't fit within the memory limit
+// (see [pool.Exhausted]).
 func lackedConnection(err error) bool {
 	return pool.KindOf(err) == pool.Exhausted || errors.Is(err, pool.ErrStillConnecting)
 }

@@ -56,7 +56,7 @@ type Cause struct {
 	Closed bool
 
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
-	unsent          bool // the time ran out before the request got a connection
+	unsent          bool // coordsvc had no connection or no memory for the request; see lackedConnection
 	loading         bool // the broker is still loading its keys
 	unserved        bool // the broker returned its list, but refuses some partitions that it leads
 	cannotList      bool // the broker cannot or will not list keys of this type at all

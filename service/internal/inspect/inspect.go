@@ -34,7 +34,8 @@
 //  3. Choose whom to ask. For a fact about the cluster, use askAny with f.sources(), so that an up-to-date broker
 //     answers. Use askNode for one broker, and [each] for many brokers.
 //  4. Send the request from [Inspector.Complete]. The command ok-to-stop calls Complete with the brokers that would
-//     stop. The commands is-whole and partitions call it with all running brokers.
+//     stop. The commands is-whole and partitions call it with all running brokers, but partitions skips Complete if the
+//     user names a key type.
 //  5. Start the request with survey.Go (survey is a WaitGroup in Complete), so that it runs in parallel with Complete's
 //     other requests. Pass on the context, which carries the call's deadline and counts the response against the memory
 //     limit.

@@ -40,8 +40,8 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 }
 
 // count finds out how many keys, such as groups, are stored in each internal topic of the view. For each topic, it asks
-// the brokers that leaders(topic) returns. It handles the topics in parallel, so that an unresponsive broker does not use
-// up the time for the other topics.
+// the brokers that leaders(topic) returns, unless Kafka can't list that type of key (see [Listable]). It handles the topics
+// in parallel, so that an unresponsive broker does not use up the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup

@@ -81,9 +81,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey looks up one of the keys, to test whether lookups hang. Lookups hang if the internal topic is missing and
-// ZooKeeper is down, because the broker then tries to create the topic. The test is skipped if the cluster uses KRaft, or
-// if [Inspector.MayCreateTopic] is false.
+// lookUpTrialKey tests whether lookups hang. It looks up the first key, and then all the keys if ACLs deny the first one.
+// Lookups hang if the internal topic is missing and ZooKeeper is down, because the broker then tries to create the topic.
+// The test is skipped if the cluster uses KRaft, or if [Inspector.MayCreateTopic] is false.
 //
 // If harmless is true, there is no sign that lookups hang, so the caller may ignore err and look up all its keys. If it is
 // false, err says why the test failed. lookUpTrialKey uses at most half of the time that is left in ctx.

@@ -190,7 +190,7 @@ const probesPerRound = 100
 
 // anyServes looks for proof that an internal topic exists. A broker can't be a coordinator without the topic, so anyServes
 // asks the nodes whether they coordinate any of the keys. If that yields no proof, it asks them to list their groups or
-// transactions.
+// transactions. For the share state topic, anyServes sends no request and finds no proof.
 //
 // One broker's response can be enough to prove that the topic exists, or to suggest that it is missing. As
 // soon as it has a likely answer, anyServes calls onConclusive, possibly more than once. The caller can then

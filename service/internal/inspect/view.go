@@ -43,7 +43,7 @@ type View struct {
 	roll                *rollCall // the other brokers' broker lists; nil unless currentView built the view
 	noted               *notedFailures
 	version             kafkawire.Version // the API version of the Metadata response
-	began               time.Time         // when the call for this view began
+	began               time.Time         // when coordsvc began to build this view; reset if currentView rereads it
 	restarting          partitions.Nodes  // brokers with offline replicas that did not confirm a failed disk; see findRestarting
 	lostDisks           partitions.Nodes  // brokers that confirmed a failed disk
 	addresses           []kafkawire.MetadataBroker

@@ -30,9 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting looks at the brokers that Metadata lists although all their replicas are offline. With ZooKeeper, such a
-// broker may be restarting, or may have a failed disk. findRestarting decides which, and adds the broker to
-// view.restarting or view.lostDisks.
+// findRestarting looks at each listed broker that, according to hosts, has an offline replica and isn't in the ISR of any
+// partition with a leader. With ZooKeeper, such a broker may be restarting, or may have a failed disk. findRestarting
+// decides which, and adds the broker to view.restarting or view.lostDisks. It does nothing in a KRaft cluster.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {

@@ -128,8 +128,8 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 // sharedQuorum returns the state of the controller quorum. Concurrent callers share one query to Kafka. To keep the result
 // fresh, sharedQuorum accepts only a query that started after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	// roll.sources lists the brokers whose metadata is up to date. Start with the second one. The RPC is already reading
-	// Metadata from the first, so asking that broker too would need a second connection to it.
+	// roll.sources lists the brokers whose metadata is up to date. Start with the second one, because the call may be
+	// reading Metadata or topic configs from the first. Asking that broker too would then need a second connection to it.
 	sources := rotate(roll.sources, 1)
 	// With ZooKeeper, ask the controller broker last. [Quorum.checkMigration] sends ListPartitionReassignments, which other
 	// brokers forward to the KRaft quorum during a migration. The controller would answer it itself, and so reveal nothing.

@@ -114,8 +114,9 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	brief, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 	defer cancel()
 
-	// ask gets the broker list from one node, and tries once more if slow DNS made the reply late. Before Kafka 0.10, the
-	// list comes only together with all topics, which is costly. For such a broker, ask only checks that it can connect.
+	// ask gets the broker list from one node, and tries once more if slow DNS made the reply late. A broker older than
+	// Kafka 0.10 returns the list only together with all topics, which is costly. So for such a broker, the function
+	// requests no list, and just checks that coordsvc can connect.
 	ask := func(node int32) rollReply {
 		reply := i.askForList(brief, node)
 		if reply.isLate() && i.awaitDNS(ctx, node) {

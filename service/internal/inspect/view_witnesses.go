@@ -18,7 +18,8 @@ import (
 const fewWitnesses = 5
 
 // witnesses chooses which brokers to ask first for their broker lists. If plan.askAll is set or there is a sign of a
-// fault, it chooses all listed brokers. Otherwise it chooses a small sample, which [laterWitnesses] may extend.
+// fault, it chooses all listed brokers. Otherwise it chooses a small sample, plus the brokers that matter to the call
+// according to the first Metadata response. [laterWitnesses] may add more brokers afterward.
 func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
 	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
