@@ -3,7 +3,7 @@ package partitions
 import "github.com/coordsvc/coordsvc/kafkawire"
 
 // This file has the messages about an internal topic whose partition count changed while the brokers were running. The
-// commands "explain", "ok-to-stop" and "is-whole" all use these messages, so that their advice is consistent.
+// commands "explain", "ok-to-stop" and "is-whole" share these messages, so that their advice is consistent.
 
 // RestartCost returns a clause that says what restarting a broker would break, now that the internal topic for key type t
 // has gained partitions. The clause is part of the warning about that change.
