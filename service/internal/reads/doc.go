@@ -1,7 +1,8 @@
 // Package reads lets concurrent calls share a read from Kafka, and limits the memory of the responses.
 //
-// A shared read fetches something from Kafka once, and gives the result to all calls that are waiting for it. Each call
-// and each shared read has an [Account], which tracks how much memory its responses are using.
+// A shared read fetches something from Kafka once, and gives the result to all calls that are waiting for it. Each shared
+// read has an [Account], which tracks how much memory its responses are using. Each call has an Account too, except for
+// plain coordinator lookups, ListBrokers and ListClusters.
 //
 //	shared.go  shared reads, and the limit on how many large results are in memory
 //	memory.go  the memory limit for all responses, and the accounts
