@@ -182,8 +182,9 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 }
 
-// blameCutOff sets r.cause to say that the given brokers are cut off from the controllers. It also sets r.action to the
-// advice for these brokers, unless s.outageAdvice already includes that advice. It does nothing if nodes is nil.
+// blameCutOff sets r.cause to say that the given brokers are cut off (see [partitions.Evidence.CutOffClause]). It also sets
+// r.action to the advice for these brokers, unless s.outageAdvice already includes that advice. It does nothing if nodes
+// is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

@@ -42,8 +42,8 @@ func (s *Stop) repairDisks(message string) *Reason {
 
 // failedDisksOf returns the brokers on which a failed disk must be repaired before partition p can recover.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
-	// A leaderless partition may get a leader again only after a failed disk is repaired. So report every failed disk that
-	// holds one of its replicas, even on a broker in --ignore-broker.
+	// If the is-whole command is waiting for p to get a leader, repairing a failed disk may be the only way to get one. So
+	// report every failed disk that holds a replica of p, even on a broker in --ignore-broker.
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk
 	}

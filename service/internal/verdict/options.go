@@ -21,7 +21,7 @@ type Options struct {
 	IgnoreQuorum  bool
 
 	IgnorePartitionCount bool
-	// IAM makes the advice name the IAM actions of Amazon MSK instead of ACLs.
+	// IAM is true if advice about missing permissions should refer to Amazon MSK's IAM actions instead of Kafka ACLs.
 	IAM bool
 	// ByRack reports that the caller selected the nodes by their rack.
 	ByRack bool

@@ -234,7 +234,8 @@ func (r *Report) nextStep(lead Reason) string {
 	return lead.action
 }
 
-// hasLeaderless reports whether a partition of any topic has no leader now.
+// hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to
+// an internal topic or a user topic.
 func (r *Report) hasLeaderless() bool {
 	return r.damage.hasLeaderless() || r.failing.hasLeaderless()
 }

@@ -68,7 +68,8 @@ type Reason struct {
 	Name    string
 	Verdict Verdict
 
-	// Message is a clause, in lower case and without a period. Advice consists of whole sentences.
+	// Message is embedded in a longer text, so it has no final period, and starts in lower case unless its first word is a
+	// name. Advice consists of whole sentences.
 	Message, Advice string
 	// Brokers are the brokers that the operator should wait for or check.
 	Brokers      []int32
