@@ -27,8 +27,8 @@
 //
 // The seed's last digit selects the scenario:
 //
-//   - Seeds that end in 8 or 9 cause a random outage. Examples are a dead broker, a failed disk or a lost quorum. Two
-//     faults may happen together.
+//   - Seeds that end in 8 or 9 usually cause a random outage. Examples are a dead broker, a failed disk or a lost quorum.
+//     Two faults may happen together.
 //   - Seeds that end in 1 or 4 break one broker, and tell coordsvc to ignore it. The topics usually keep enough
 //     in-sync replicas that a second broker can still stop safely.
 //   - Seeds that end in 2 kill the only dedicated controller, alone or with a broker.
@@ -54,7 +54,8 @@
 // client tests the cluster before and after the queries. If the results are the same, any answer that breaks
 // one of these rules fails the drill:
 //
-//   - The broker that a lookup returns must lead the key's partition, unless the lookup has a warning.
+//   - The broker that a lookup returns must lead the key's partition, unless the lookup has a warning. This rule doesn't
+//     apply if the quorum is lost while a broker is cut off, because nobody can then tell whose Metadata is the newest.
 //   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
 //   - The drill stops one broker that coordsvc calls safe to stop. Writes that worked before must still work, and no
 //     record may be lost.
@@ -62,7 +63,7 @@
 //     failures that coordsvc predicts for a stop.
 //   - coordsvc may call a broker down in only three cases: its process has exited; it is hung, and Kafka has dropped it;
 //     or it is cut off or starting, and coordsvc can't tell that it is running.
-//   - All commands must name the same down brokers.
+//   - All answers that name down brokers must name the same brokers, unless the call told coordsvc to ignore a broker.
 //   - If coordsvc says that a broker is starting, the broker must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that
 //     step.
