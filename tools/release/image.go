@@ -103,8 +103,8 @@ func labels(src *checkout, version string) map[string]string {
 	}
 }
 
-// image returns the container image for one architecture. deploy/image/Containerfile creates the same image with docker
-// or podman, so keep the two in sync.
+// image returns the container image for one architecture. deploy/image/Containerfile creates an equivalent image with
+// docker or podman, so keep the two in sync. The Containerfile omits the labels for version, revision and creation time.
 func image(src *checkout, program *program) (v1.Image, error) {
 	files, err := rootfs(src, program)
 	if err != nil {

@@ -1,14 +1,15 @@
-// Command release creates the files of a release in the directory dist of the checkout:
+// Command release creates the files of a release. "image" and "all" write to the directory dist of the checkout, and
+// "rootfs" writes to DIR:
 //
 //	go run -C tools/release . image      the container image, for amd64 and arm64
 //	go run -C tools/release . all        also the chart, archives, deb, rpm, an SBOM, checksums
-//	go run -C tools/release . rootfs DIR the files of the image for this machine
+//	go run -C tools/release . rootfs DIR the files of the image, for Linux on this machine's architecture
 //
 // To build for only some platforms, name those platforms after "image" or "all", as in "all linux/amd64".
 //
 // Releases are reproducible: the same commit, Go version and MAINTAINER variable create the same bytes on every machine.
-// That is why the files contain no time other than the commit time, and no name of a user, a host or a directory. The
-// command needs no container engine.
+// That is why the files contain no time other than the commit time, and no user name, host name or directory from the
+// build machine. The command needs no container engine.
 //
 // The command has its own Go module, so that its dependencies are not needed to build coordsvc.
 package main
