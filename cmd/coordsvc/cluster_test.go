@@ -395,7 +395,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func TestDemoPrintsExamplesWithTheCommandThatStartedCoordsvc(t *testing.T) {
+func TestProgramNameInDemoExamplesMatchesHowCoordsvcWasStarted(t *testing.T) {
 	require.Equal(t, "coordsvc", ownCommand("coordsvc"))
 	require.Equal(t, "./coordsvc", ownCommand("./coordsvc"))
 	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(filepath.Join(os.TempDir(), "go-build123", "b001", "exe", "coordsvc")))

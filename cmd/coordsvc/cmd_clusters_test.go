@@ -82,7 +82,7 @@ func TestServerAnswersLookupsForOneClusterWhileAnotherIsDown(t *testing.T) {
 	})
 }
 
-func TestErrorForAMissingCAFileNamesItsCluster(t *testing.T) {
+func TestErrorForAMissingCAFileIncludesTheClusterName(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("clusters:\n  eu:\n    brokers: 'a:1'\n    tls:\n      enabled: true\n      ca-file: /missing\n"), 0o600))
 	for _, command := range []string{"serve", "config"} {

@@ -35,7 +35,7 @@ func TestHealthcheckReportsLivenessAndReadiness(t *testing.T) {
 		coordsvc(t, "healthcheck", "--ready", "--admin-address", address))
 }
 
-func TestHealthcheckDoesNotBlameTheServiceForCtrlC(t *testing.T) {
+func TestHealthcheckExitsWith130AndPrintsNothingOnCtrlC(t *testing.T) {
 	ctx, pressCtrlC := context.WithCancel(t.Context())
 	defer pressCtrlC()
 	admin := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -23,7 +23,7 @@ func failedCall(t *testing.T, retriable string) error {
 
 // Each letter in a test case's script is the result of one OkToStop call (see [scriptedResponse]), and the last letter
 // repeats. For example, "WWS" returns WAIT twice, and then always SAFE.
-func TestOkToStopWithWaitPollsUntilTheAnswerHasBeenSafeLongEnough(t *testing.T) {
+func TestOkToStopWaitsUntilTheAnswerHasBeenSafeLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -153,7 +153,7 @@ func TestOkToStopGivesUpIfWaitingCannotHelp(t *testing.T) {
 	})
 }
 
-func TestOkToStopKeepsWaitingWhileTheOnlyOtherBrokerStarts(t *testing.T) {
+func TestOkToStopKeepsWaitingWhileTheOnlyOtherBrokerIsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		args := []string{"ok-to-stop", "2", "--wait", "100ms", "--stable-for", "0s"}

@@ -67,7 +67,7 @@ func TestKeysCommandSendsItsFiltersToTheService(t *testing.T) {
 	require.Equal(t, outcome{0, "[a&b] [Empty Dead]\n", ""}, coordsvc(t, "keys", "--contains=a&b", "--state=Empty,Dead", "-o", "name", "--server", server))
 }
 
-func TestCLIPrintsTheWarningsProblemsAndSkippedChecksThatTheServiceReports(t *testing.T) {
+func TestCLIPrintsWarningsAndProblemsFromTheServiceResponse(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		const (

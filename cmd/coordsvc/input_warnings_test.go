@@ -51,7 +51,7 @@ func TestInputThatIsProbablyNotALookupKeyGetsAWarning(t *testing.T) {
 	require.Empty(t, keyWarning([]askedKey{{key: "#orders"}}), "an argument is never a comment")
 }
 
-func TestLookupWarnsIfStdinHasPastedToolOutputOrKeysWithTrailingSpaces(t *testing.T) {
+func TestLookupWarnsOfATableOrTrailingSpacesOnStdin(t *testing.T) {
 	brokers := "--kafka-brokers=" + kafkatest.Fake(t, 3).ListenAddrs()[0]
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("größe\r\norders\r\n")
 	require.NoError(t, err)

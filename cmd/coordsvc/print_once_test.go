@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestPartitionTableSummarizesMinorProblemsDuringAnOutage(t *testing.T) {
+func TestPartitionTableCollapsesUnderReplicatedRowsDuringAnOutage(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {

@@ -81,7 +81,7 @@ func TestCommandsDoNotBlameBrokersIfAProxyBlocksOneKafkaAPI(t *testing.T) {
 	}
 }
 
-func TestClusterHealthCheckDoesNotBlameAProxyForACrashedBroker(t *testing.T) {
+func TestHealthCommandDoesNotBlameAProxyForACrashedBroker(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "crashed").run(t, "is-whole")
 

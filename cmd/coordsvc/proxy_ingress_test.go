@@ -102,7 +102,7 @@ func TestErrorsMentionTheTLSServerNameSettingForBrokersBehindAnIngress(t *testin
 	})
 }
 
-func TestClusterHealthCheckReportsAMisroutedBrokerAddress(t *testing.T) {
+func TestHealthCommandReportsAnAddressThatLeadsToTheWrongBroker(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		_, flags := n.startIngress(t, map[string]int{"kafka-3.test": 3})
 

@@ -131,7 +131,7 @@ func TestIgnoreBrokerFlagDoesNotHideOfflinePartitions(t *testing.T) {
 	})
 }
 
-func TestClusterHealthCheckWarnsThatAnUnknownBrokerIDMayBeATypo(t *testing.T) {
+func TestHealthCommandWarnsThatAnUnknownBrokerIDMayBeATypo(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -33,7 +33,7 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestExplainReportsStuckGroupsAndUnreplicatedPartitionsInSimulatedScenes(t *testing.T) {
+func TestExplainReportsStuckGroupsAndSingleReplicaPartitionsInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	const (
 		repair  = `has only one replica, so it would have no coordinator if its broker stopped. To add replicas, see https://`

@@ -235,7 +235,7 @@ var scenes = map[string][]sceneRow{
 }
 
 // This test runs each command with and without --server, and compares the results with the REST API and the web console.
-func TestCLIAndRESTAndWebConsoleGiveTheSameAnswersInAllScenes(t *testing.T) {
+func TestCLIAgreesWithRESTAndTheWebConsoleInAllSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	for name := range scenes {
 		t.Run(name, func(t *testing.T) {
@@ -247,7 +247,7 @@ func TestCLIAndRESTAndWebConsoleGiveTheSameAnswersInAllScenes(t *testing.T) {
 
 // This test repeats one case of the test above over real sockets instead of the in-memory network. It uses the simulated
 // Redpanda cluster, where no command waits for a timeout, so it is fast enough to run in real time.
-func TestCommandLineGivesTheSameAnswersAsRESTAndTheWebConsoleOverRealSockets(t *testing.T) {
+func TestCLIAgreesWithRESTAndTheWebConsoleOverRealSockets(t *testing.T) {
 	realSockets.playScene(t, "redpanda")
 }
 

@@ -22,8 +22,8 @@ import (
 // case.
 const secretStart, secretEnd = "Zq7xWv9k", "Jy4pQn8z"
 
-// filesWithSecrets maps each environment variable that names a file to valid examples of that file. Most examples contain
-// a secret. SECRET stands for the secret, and DIR for the test's temporary directory.
+// filesWithSecrets holds valid examples of files that coordsvc reads, keyed by the environment variable that names the
+// file. Most examples contain a secret. SECRET stands for the secret, and DIR for the test's temporary directory.
 var filesWithSecrets = map[string][]string{
 	"COORDSVC_KAFKA_PROPERTIES_FILE": {
 		`bootstrap.servers=127.0.0.1:1
