@@ -194,7 +194,7 @@ func TestIngressExampleInDocsStripsThePathPrefix(t *testing.T) {
 	}
 }
 
-func TestDocsStateTheDefaultMinReadySeconds(t *testing.T) {
+func TestMinReadySecondsInDocsMatchesTheChartDefault(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/kubernetes.md")
 	require.NoError(t, err)
 	objects := decode(t, render(t, helms["Helm 4"], "coordsvc", "--values", valuesFiles(t)["plain"]))

@@ -277,7 +277,7 @@ func TestPodGracePeriodRoundsTheDrainTimeoutUpToWholeSeconds(t *testing.T) {
 
 // The template helper coordsvc.seconds must convert 1,000 random durations to the same number of seconds as Go, rounding
 // up.
-func TestTemplatesParseDurationsLikeGo(t *testing.T) {
+func TestHelmTemplateRoundsGoDurationsUpToWholeSeconds(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var want []string
 	var template strings.Builder
