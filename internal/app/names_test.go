@@ -53,7 +53,7 @@ func TestSettingNamesInErrorsAndLogsIncludeTheClusterName(t *testing.T) {
 	}
 }
 
-func TestErrorForARejectedClientCertificateNamesSSLKeystoreLocation(t *testing.T) {
+func TestRejectedClientCertificateErrorMentionsSSLKeystoreLocation(t *testing.T) {
 	write := func(name string, content []byte) string {
 		path := filepath.Join(t.TempDir(), name)
 		require.NoError(t, os.WriteFile(path, content, 0o600))
