@@ -37,7 +37,7 @@ func publicJWK(t *testing.T, key signingKey, id string) oidctest.Key {
 }
 
 // The cases are unusual key sets (JWKS) and token headers of the kind that real identity providers produce.
-func TestJWTIsAcceptedOnlyIfItsTypeIsAllowedAndExactlyOneJWKSKeyMatches(t *testing.T) {
+func TestJWTNeedsAnAllowedTypeAndExactlyOneMatchingKey(t *testing.T) {
 	provider := oidctest.Start(t)
 	rsa, es, ed := newKey(t, "", jose.RS256), newKey(t, "", jose.ES256), newKey(t, "", jose.EdDSA)
 	noKid := map[string]any{"kid": nil}

@@ -103,7 +103,7 @@ func tokenWithEmbeddedKey(t *testing.T, i *issuer) string {
 
 // A token signed with a new key triggers a fetch of the issuer's keys. After that fetch, tokens signed with a key that
 // the issuer has removed are refused.
-func TestJWTIsAcceptedOnceItsKeyIsInTheJWKSAndRefusedOnceTheKeyIsRemoved(t *testing.T) {
+func TestJWTVerificationFollowsSigningKeyRotation(t *testing.T) {
 	i := newIssuer(t, false)
 	first, second, third := newKey(t, "1", jose.ES256), newKey(t, "2", jose.ES256), newKey(t, "3", jose.ES256)
 	i.publish(first)
