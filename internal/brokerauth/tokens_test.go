@@ -293,7 +293,7 @@ func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 // The OAuth client may send its credentials twice: first in the header, and then in the body. The test's endpoint reads
 // only one of these places, so the other attempt fails with a misleading error about a missing client id. The client must
 // report the real problem, which is the wrong scope or secret.
-func TestOAuthErrorNamesTheRealCauseOfARejectedLogin(t *testing.T) {
+func TestOAuthErrorSaysWhetherTheScopeOrTheSecretIsWrong(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
 		secret, scope string
