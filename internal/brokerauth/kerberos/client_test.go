@@ -178,7 +178,7 @@ func TestLoginsBackOffWhileTheKDCIsUnavailable(t *testing.T) {
 	})
 }
 
-func TestKrb5ConfThatGoesMissingLogsOnlyOneWarningAndStaysInUse(t *testing.T) {
+func TestDeletedKrb5ConfStaysInUseAndCausesOnlyOneWarning(t *testing.T) {
 	var log testenv.Buffer
 	settings := settingsFor(t, "", "kdc.test:88")
 	client, err := New(settings, slog.New(slog.NewTextHandler(&log, nil)))

@@ -76,7 +76,7 @@ func TestLoginAsksAReplicaIfThePrimaryKDCFails(t *testing.T) {
 	}
 }
 
-func TestTicketRequestForAnUnknownServicePrincipalIsNotRetriedOnThePrimaryKDC(t *testing.T) {
+func TestUnknownServicePrincipalCausesNoRetryOnThePrimaryKDC(t *testing.T) {
 	primary := serveTCP(t, func(encoded []byte) []byte {
 		assert.Error(t, new(messages.TGSReq).Unmarshal(encoded))
 		return nil
