@@ -211,7 +211,7 @@ func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 
 // coordsvc reads the AWS region from a broker's host name. A bootstrap address may be a custom DNS name that contains no
 // region, so a login there reuses the first region that coordsvc saw.
-func TestIAMLoginToAHostNameWithoutARegionUsesTheRegionOfAnEarlierHost(t *testing.T) {
+func TestIAMLoginReusesAnEarlierRegionIfTheHostNameHasNone(t *testing.T) {
 	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
