@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestClusterSettingsAreListedWithValuesInheritedFromTheTopLevel(t *testing.T) {
+func TestConfigEntriesIncludeTheSettingsThatAClusterInherits(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)

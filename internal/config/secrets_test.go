@@ -10,7 +10,7 @@ import (
 
 // If a line is indented too far, YAML appends it to the unquoted value above. That line may be a secret, so coordsvc must
 // hide it when it prints the settings. A list that the user has wrapped between two entries must still be printed in full.
-func TestSecretOnAnOverindentedYAMLLineIsRedactedButAWrappedListIsNot(t *testing.T) {
+func TestSecretOnAnOverindentedYAMLLineIsRedactedWithAWarning(t *testing.T) {
 	const (
 		kafka    = "kafka:\n  brokers: a:1\n"
 		audience = kafka + "auth:\n  oidc:\n    issuer: https://a.example\n    audience:"
