@@ -127,7 +127,7 @@ ssl.truststore.location=missing.jks
 	}
 }
 
-func TestReadReportsOneClearErrorForEachInvalidFile(t *testing.T) {
+func TestEachInvalidClientPropertiesFileCausesExactlyOneError(t *testing.T) {
 	const sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
