@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEachMessageIsAWarningOncePerMinuteAndOtherwiseADebugLine(t *testing.T) {
+func TestWarningIsLoggedAtDebugLevelIfRepeatedWithinAMinute(t *testing.T) {
 	steps := []struct {
 		wait    time.Duration
 		message string
