@@ -221,7 +221,7 @@ func TestDefaultServerConfigIsValidAndGivesCallsTimeToFinishAtShutdown(t *testin
 	require.Greater(t, maxHeaderBytes, 3*32767, "the longest key fits into a path")
 }
 
-func TestListenErrorSaysWhichSettingHasAPortThatIsAlreadyInUse(t *testing.T) {
+func TestListenFailsAndNamesTheSettingIfAPortIsInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()

@@ -87,7 +87,7 @@ func (s *stallingServer) requireAllFree(t *testing.T, calls int) {
 	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
 }
 
-func TestCallsToAStalledClusterCannotUseUpTheMemoryThatOtherClustersNeed(t *testing.T) {
+func TestStalledClusterDoesNotStarveOtherClustersOfMemory(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
 	require.Equal(t, "CLUSTER_MEMORY", causeOf(refusal.Err()))
@@ -102,7 +102,7 @@ func TestCallsToAStalledClusterCannotUseUpTheMemoryThatOtherClustersNeed(t *test
 	s.requireAllFree(t, large+small)
 }
 
-func TestStalledExplainCallsCannotCrowdOutPlainLookups(t *testing.T) {
+func TestPlainLookupsSucceedWhileLookupsWithTheExplainFlagAreStalled(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxCallsInFlight, c.Clusters = 16, anyClusters{} })
 	admitted, refusal := s.fill(t, request("stalled", 1, true))
 	require.Equal(t, 2, admitted)
@@ -143,7 +143,7 @@ func TestExpensiveCallsWaitInAQueueUntilMemoryIsFree(t *testing.T) {
 	s.requireAllFree(t, 2)
 }
 
-func TestExplainCallThatCanNeverFitInMemoryIsRejectedAsTooLarge(t *testing.T) {
+func TestLookupWithTheExplainFlagIsRejectedIfItCanNeverFitInMemory(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxMemory, c.MaxMessageBytes = 20<<20, 1<<20 })
 	err := s.call(t, request("", 10_000, true))
 	require.Equal(t, "REQUEST_TOO_LARGE", reasonOf(err))

@@ -61,7 +61,7 @@ func TestQueuedCallsAreAdmittedAsEarlierCallsReleaseTheirMemory(t *testing.T) {
 	require.Zero(t, s.slots.used.Load())
 }
 
-func TestListRPCsCannotUseUpTheMemoryNeededByOkToStopAndExplainCalls(t *testing.T) {
+func TestListRPCsLeaveMemoryForOtherExpensiveCalls(t *testing.T) {
 	for _, list := range []any{&coordsvcv1.ListKeysRequest{PageSize: 10_000}, new(coordsvcv1.ListPartitionsRequest)} {
 		s := sharesWith(115<<20, true)
 		causes := map[string]bool{}
