@@ -51,7 +51,7 @@ func TestLookupOverTheQueueLimitIsRefusedAndCountedInAMetric(t *testing.T) {
 	require.EqualValues(t, 2, r.scrape(t)[`coordsvc_limits_met_total{setting="limits.max-waiting-keys"}`])
 }
 
-func TestMetricsCountCallsKeysAndKafkaRequests(t *testing.T) {
+func TestCallsKeysAndKafkaRequestsAreCountedInMetrics(t *testing.T) {
 	r := start(t, options{})
 	for _, stub := range r.stubs {
 		stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
