@@ -37,7 +37,7 @@ func requireRealOutcome(t *testing.T, versions ...string) string {
 	return v.outcome
 }
 
-func TestRealKafkaTestSaysWhyItCannotRun(t *testing.T) {
+func TestIntegrationTestsSkipOrFailWithAReasonIfKafkaIsUnavailable(t *testing.T) {
 	const nothing = "real Kafka cannot be started here, missing: java (17 or later), mvn (Apache Maven)"
 	tests := []struct {
 		name     string
