@@ -157,9 +157,9 @@ func (w *world) checkBounds() {
 	}
 }
 
-// maxWaiting is how many requests may wait for a pool connection at once: 2 FindCoordinator requests for each of the 3 key
-// types, plus 1 Metadata request. One of the two carries ordinary keys. The other carries keys that the Finder suspects of
-// making requests fail.
+// maxWaiting is how many requests may wait for a pool connection at once. Each of the 3 key types may have 2
+// FindCoordinator requests waiting: one for ordinary keys, and one for keys that the Finder suspects of making requests
+// fail. In addition, 1 Metadata request may wait.
 const maxWaiting = 3*2 + 1
 
 // end closes the Finder, the pool and the brokers, and checks for leaks.
