@@ -47,7 +47,7 @@ func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 }
 
 // The secrets are 32 random bytes in hex or base64, like the output of "openssl rand".
-func TestRandomlyGeneratedSecretsAreRedacted(t *testing.T) {
+func TestRandomSecretsAreDetectedAndAreRedactedIfGivenAsAPath(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{31})
 	for range 1000 {
 		data := make([]byte, 32)
