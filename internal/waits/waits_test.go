@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRecordReportsTheLongestWaitAndItsCause(t *testing.T) {
+func TestLongestWaitIsReportedWithItsCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		record := new(Record)
 		ctx := With(t.Context(), record)
