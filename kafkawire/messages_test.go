@@ -445,7 +445,7 @@ func TestHugeLengthFieldsDoNotCauseLargeAllocations(t *testing.T) {
 // The Go struct for an array element may be at most ten times as large as the element's smallest encoding, so that
 // decoding a small response can't use much memory. FetchedTopic, ListedGroup, LogDirTopic and ReassignedTopic are exempt,
 // because their decoders limit the number of elements instead.
-func TestDecodedArraysUseAtMostTenTimesTheirWireSizeInMemory(t *testing.T) {
+func TestArrayElementStructsAreAtMostTenTimesTheirMinimumWireSize(t *testing.T) {
 	const most = 10
 	for name, size := range map[string]struct {
 		element any
