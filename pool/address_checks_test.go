@@ -123,7 +123,7 @@ func TestDialSkipsAHungIPAddressWithRoundRobinDNS(t *testing.T) {
 }
 
 // A host name often has two IP addresses, as localhost does. If its broker is down, the pool still logs only one warning.
-func TestDownBrokerWithTwoIPAddressesIsLoggedOnce(t *testing.T) {
+func TestUnreachableBrokerIsLoggedOnceEvenIfItHasTwoIPAddresses(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		logger, seen := newLogRecorder()
 		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, func(cfg *Config) { cfg.Logger = logger },

@@ -302,7 +302,7 @@ func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestUnreachableBrokerErrorSuggestsAHangOnlyAfterDialTimeouts(t *testing.T) {
+func TestUnreachableBrokerIsReportedAsHungOnlyIfDialsTimeOut(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))

@@ -241,7 +241,7 @@ func TestWaitingAcquireCallsGetAConnectionInOrderOfArrival(t *testing.T) {
 	})
 }
 
-func TestAcquireFailsIfTooManyCallersWaitOrNoConnectionBecomesFreeInTime(t *testing.T) {
+func TestAcquireFailsIfTheQueueIsFullOrTheTimeoutExpires(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection, func(cfg *Config) { cfg.MaxWaiters = 2 })
@@ -518,7 +518,7 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 
 // A broker restart makes four lookups fail at once. The pool must count them as one failure, or it would avoid the broker
 // for too long. Half a second later, the broker must get its usual share of the lookups again.
-func TestPoolSoonReusesARestartedBrokerEvenIfSeveralLookupsFailedAtOnce(t *testing.T) {
+func TestRestartedBrokerIsSoonUsedAgainAfterABurstOfFailedLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

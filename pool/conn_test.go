@@ -537,7 +537,7 @@ func TestBlockedWriteFailsAfterHalfTheRequestTimeout(t *testing.T) {
 	})
 }
 
-func TestFailedRequestClosesTheConnectionOnlyIfTheRequestWasSent(t *testing.T) {
+func TestConnectionIsKeptIfARequestFailsBeforeItIsSent(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

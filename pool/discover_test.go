@@ -342,7 +342,7 @@ func TestPoolDropsABrokerMissingFromMetadataButKeepsItsBootstrapAddress(t *testi
 
 // The two brokers with the lowest latency are cut off from the other three, as in a rack failure. The two brokers still
 // list each other in Metadata. The pool must drop both anyway, because they would return stale coordinators.
-func TestPoolDropsBrokersThatMostOtherBrokersNoLongerListInMetadata(t *testing.T) {
+func TestPoolDropsBrokersThatTheMajorityOmitsFromMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {

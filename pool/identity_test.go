@@ -164,7 +164,7 @@ func TestPoolNoticesWhenAnotherBrokerTakesOverAnAddress(t *testing.T) {
 // After an outage, Cluster.MaySwitch normally stays true until the pool has read the cluster id, which shows whether it is
 // still connected to the same cluster. A broker without the Metadata API never reports a cluster id. The pool must not
 // wait for one, or MaySwitch would stay true forever.
-func TestPoolDoesNotAwaitAClusterIDAfterAnOutageIfTheBrokerHasNoMetadataAPI(t *testing.T) {
+func TestPoolDoesNotWaitForAClusterIDIfTheBrokerLacksTheMetadataAPI(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)

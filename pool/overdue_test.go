@@ -88,7 +88,7 @@ func requireOverdue(t *testing.T, err error, text string) *OverdueError {
 	return overdue
 }
 
-func TestPoolSendsOnlyOneDescribeConfigsRequestWhileZooKeeperIsDown(t *testing.T) {
+func TestPoolKeepsOnlyOneDescribeConfigsInFlightWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		var callers sync.WaitGroup
 		for n := range 9 {
@@ -211,7 +211,7 @@ func TestZooKeeperOutagePausesBackgroundConfigReads(t *testing.T) {
 
 // The pool must assume that a ZooKeeper outage continues until a broker returns a topic's configs. A DescribeConfigs
 // response with an empty list or an error doesn't count, because the broker can send it without contacting ZooKeeper.
-func TestPoolConsidersAZooKeeperOutageOverOnlyWhenABrokerReturnsTopicConfigs(t *testing.T) {
+func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
@@ -239,7 +239,7 @@ func TestPoolConsidersAZooKeeperOutageOverOnlyWhenABrokerReturnsTopicConfigs(t *
 	}
 }
 
-func TestDescribeConfigsRetriesDuringAZooKeeperOutageCanBeDisabled(t *testing.T) {
+func TestPoolCanBeConfiguredNotToRetryDescribeConfigsWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()

@@ -29,7 +29,7 @@ func TestEverySupportedAPIVersionHasItsOwnRequestCounter(t *testing.T) {
 	}
 }
 
-func TestPoolStatsCountSentRequestsByAPIAndVersion(t *testing.T) {
+func TestPoolCountsItsRequestsByAPIAndVersion(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Release: "2.8.2"})
 	cfg := DefaultConfig()
 	cfg.Bootstrap, cfg.DiscoverBrokers = []string{stub.Addr()}, false

@@ -85,7 +85,7 @@ func TestProxyConnectionToleratesSlowDNSAndReportsDNSFailures(t *testing.T) {
 	})
 }
 
-func TestSlowDNSForAnOAuthTokenFetchDoesNotFailTheConnection(t *testing.T) {
+func TestOAuthLoginSucceedsDespiteSlowDNSForTheTokenEndpoint(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"token": "alice"}})

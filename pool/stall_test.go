@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPoolMarksABrokerAsStalledAfterRequestsTimeOutOnTwoConnectionsInARow(t *testing.T) {
+func TestBrokerCountsAsStalledAfterRequestsTimeOutOnTwoNewConnections(t *testing.T) {
 	silent := &Error{Kind: Timeout, Err: os.ErrDeadlineExceeded}
 	dialTimeout := &Error{Kind: Unreachable, Err: os.ErrDeadlineExceeded}
 	refused := &Error{Kind: Unreachable, Err: syscall.ECONNREFUSED}

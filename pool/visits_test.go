@@ -168,7 +168,7 @@ func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *test
 	}
 }
 
-func TestPoolDetectsAMoveToAnotherClusterEvenIfMostBootstrapAddressesAreDown(t *testing.T) {
+func TestPoolDetectsABootstrapAddressOfAnotherClusterEvenIfOthersAreDown(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		for n := range 20 {
 			m.point(fmt.Sprint("retired-", n), dropsAddr)
@@ -182,7 +182,7 @@ func TestPoolDetectsAMoveToAnotherClusterEvenIfMostBootstrapAddressesAreDown(t *
 	})
 }
 
-func TestPoolNoticesWhenManySlowBootstrapHostsAreRepointedToAnotherCluster(t *testing.T) {
+func TestPoolDetectsAClusterChangeDespiteManySlowBootstrapHosts(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
 		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -223,7 +223,7 @@ func TestFlakyBootstrapAddressIsNotMistakenForAChangeOfCluster(t *testing.T) {
 	})
 }
 
-func TestPoolReportsNoMoveWhileABootstrapAddressMayStillPointToTheOriginalCluster(t *testing.T) {
+func TestPoolReportsNoClusterChangeIfBootstrapProbesAreInconclusive(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
