@@ -18,7 +18,7 @@ import (
 
 // A bootstrap address has to be corrected in kafka.brokers, whereas a discovered address has to be corrected in the
 // broker's advertised.listeners.
-func TestConnectionErrorsNameTheSettingThatSuppliedTheBrokerAddress(t *testing.T) {
+func TestConnectionErrorSaysWhichSettingSuppliedTheBrokerAddress(t *testing.T) {
 	answers := func(h kafkatest.Handler) func(*kafkatest.Stub, *Config) {
 		return func(s *kafkatest.Stub, _ *Config) {
 			s.On(kafkawire.APIKeyAPIVersions, h)

@@ -9,7 +9,7 @@ import (
 
 // Users can choose the security protocol with settings, or with a prefix such as SSL:// in kafka.brokers. An error's
 // advice must refer to the form that the user chose.
-func TestAdviceToToggleTLSOrSASLDependsOnTheBrokerAddressPrefix(t *testing.T) {
+func TestErrorSaysToChangeTheProtocolInTheBrokerAddressIfItHasOne(t *testing.T) {
 	for protocol, want := range map[string]struct{ tls, sasl string }{
 		"":               {"set kafka.tls.enabled", "set kafka.sasl.mechanism"},
 		"PLAINTEXT":      {"write SSL:// instead of PLAINTEXT:// in kafka.brokers", "set kafka.sasl.mechanism and write SASL_PLAINTEXT:// instead of PLAINTEXT:// in kafka.brokers"},
