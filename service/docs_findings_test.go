@@ -52,7 +52,7 @@ var ruleMeanings = map[string]string{
 	"LOADING":              "A coordinator is still loading its partitions.",
 }
 
-func TestGeneratedDocsOnDiagnosticFindingsAreUpToDate(t *testing.T) {
+func TestGeneratedDocsOnDiagnosesAreUpToDate(t *testing.T) {
 	const path = "../docs/findings.md"
 	page := readText(t, "testdata/findings.md")
 	for marker, rows := range map[string]string{"findings": findingRows(t), "rules": ruleRows(t), "addresses": addressRows(t), "health": healthRows(t)} {

@@ -76,7 +76,7 @@ func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 // If the requests that contain a key repeatedly get no valid response, the key may be the cause. The Finder then limits
 // the size of that key's next batch. This test sets such limits by hand, in the field atMost, and checks that the batches
 // respect them.
-func TestRepeatedlyFailingKeysAreLookedUpInSmallerBatches(t *testing.T) {
+func TestLookupBatchRespectsTheBatchSizeLimitOfEachKey(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost

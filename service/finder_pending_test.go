@@ -95,7 +95,7 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 
 // The Finder waits to fill a batch only when it is busy: another batch is in flight, and there are more than lingerAbove
 // keys pending. A key counts each time that it is asked for, so many lookups of the same key can make the Finder busy.
-func TestLookupsAreBatchedUnderLoadEvenIfAllAskForTheSameKey(t *testing.T) {
+func TestLookupIsDelayedForBatchingEvenIfAllPendingKeysAreTheSame(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {

@@ -101,7 +101,7 @@ func TestAdviceIsToCheckTheAddressIfAServerLacksTheFindCoordinatorAPI(t *testing
 	require.Equal(t, ReasonUnsupportedKeyType, contractOf(&pool.Error{Kind: pool.Unsupported, Have: kafkawire.VersionRange{Min: 0, Max: 3}}).Reason)
 }
 
-func TestLookupErrorNamesTheKeyTheBrokerAndTheFix(t *testing.T) {
+func TestLookupErrorMentionsTheKeyTheBrokerAndTheFix(t *testing.T) {
 	e := &LookupError{Contract: ContractOfCode(kafkawire.ErrGroupAuthorizationFailed)}
 	require.Equal(t, `group "orders": Kafka does not allow coordsvc to describe the group (GROUP_AUTHORIZATION_FAILED from b:9092); `+
 		`grant coordsvc's principal DESCRIBE on GROUP "orders"`, e.Message(kafkawire.KeyTypeGroup, "orders", "b:9092"))

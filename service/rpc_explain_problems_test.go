@@ -197,7 +197,7 @@ func TestExplainFindsOffsetsBlockedByAnOpenTransaction(t *testing.T) {
 	}
 }
 
-func TestExplainSkipsOffsetFetchWhenGivenMoreThan500Groups(t *testing.T) {
+func TestExplainDoesNotReadCommittedOffsetsIfGivenMoreThan500Groups(t *testing.T) {
 	t.Parallel()
 	var reads atomic.Int32
 	count := onOffsets(func(*kafkawire.FetchedOffset) { reads.Add(1) })

@@ -17,7 +17,7 @@ import (
 
 // Each case makes the broker fail in a different way. If coordsvc recognizes the cause, the message must give the advice
 // for that cause, and leave out the general advice.
-func TestErrorMessagesStartWithTheCauseAndGiveSpecificAdvice(t *testing.T) {
+func TestLookupErrorsNameTheCauseAndGiveSpecificAdvice(t *testing.T) {
 	answers := func(c kafkawire.Coordinator) func(*kafkatest.Stub, *pool.Config) {
 		return func(s *kafkatest.Stub, _ *pool.Config) {
 			s.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator { return c })

@@ -38,7 +38,7 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestIsWholeWarnsIfItHasToAssumeThatAQuorumObserverIsAController(t *testing.T) {
+func TestClusterHealthCheckWarnsIfItTreatsAQuorumObserverAsAController(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
 		whole, warns   bool

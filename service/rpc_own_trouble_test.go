@@ -88,7 +88,7 @@ func requireQuietMetrics(t *testing.T, s *CoordinatorService) {
 	}
 }
 
-func TestSlowNetworkIsNotReportedAsAnOutage(t *testing.T) {
+func TestClusterIsReportedHealthyDespiteASlowNetwork(t *testing.T) {
 	for _, brokers := range []int32{3, 30} {
 		t.Run(fmt.Sprint(brokers, " brokers"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 	}
 }
 
-func TestSlowNetworkIsNotReportedAsAKafkaOutage(t *testing.T) {
+func TestTimeoutOnASlowNetworkIsNotReportedAsAnOutage(t *testing.T) {
 	for timeout := 2500 * time.Millisecond; timeout < 8*time.Second; timeout += 500 * time.Millisecond {
 		t.Run(timeout.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -69,7 +69,7 @@ func TestBrokerCutOffFromTheControllersIsNotReportedAsDown(t *testing.T) {
 	})
 }
 
-func TestClusterHealthCheckFailsIfAPartitionIsMovingToADownBroker(t *testing.T) {
+func TestClusterIsUnhealthyIfAPartitionIsBeingReassignedToADownBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 4}, Adding: []int32{4}, MinInSync: 1}
 		layout := democluster.Layout{Brokers: 4, Down: []int32{4}, Unused: true, Topics: []democluster.Topic{moving}}

@@ -50,7 +50,7 @@ func TestClientCanCancelOkToStopAndSimilarCallsMidway(t *testing.T) {
 	}
 }
 
-func TestComputingAVerdictMayExceedTheTimeoutByALimitedTime(t *testing.T) {
+func TestSafetyChecksGetALimitedGracePeriodAfterTheTimeout(t *testing.T) {
 	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")
