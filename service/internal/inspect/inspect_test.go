@@ -198,7 +198,7 @@ func TestInspectorAvoidsAutoCreatingInternalTopicsOnOldKafka(t *testing.T) {
 	}
 }
 
-func TestReportSaysWhyAnInternalTopicCouldNotBeChecked(t *testing.T) {
+func TestInspectorSaysWhyAnInternalTopicCouldNotBeChecked(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		want   []string

@@ -14,7 +14,7 @@ import (
 // If a partition's leader changes during the health check, coordsvc must report the partition as not checked, and advise a
 // retry. Here broker 2, the expected leader, answers NOT_COORDINATOR and points to broker 3. That counts as a change of
 // leader only if fresh Metadata confirms it.
-func TestClusterHealthCheckSaysTryAgainIfAPartitionChangesLeader(t *testing.T) {
+func TestCountingGroupsSuggestsARetryIfAPartitionLeaderChanged(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)
