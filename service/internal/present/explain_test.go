@@ -57,7 +57,7 @@ func TestExplanationDescribesTheCoordinatorStateAndHowToFixAProblem(t *testing.T
 
 // A finding is the diagnosis that the explain command reaches for a key. Every finding needs a message, and all except
 // inspect.Serving also need a cause and advice.
-func TestEveryExplainFindingHasAMessageAndEveryProblemHasAdvice(t *testing.T) {
+func TestEveryExplanationHasAMessageAndEveryProblemHasAdvice(t *testing.T) {
 	p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
 	for _, finding := range []inspect.Finding{
 		inspect.BrokerStarting, inspect.NotAllowed, inspect.TopicCannotBeCreated, inspect.TopicMissing, inspect.NoLeader, inspect.ListenerMissing,
