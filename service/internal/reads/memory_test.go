@@ -57,7 +57,7 @@ func TestMemoryLimitErrorTellsWhetherARetryCouldSucceed(t *testing.T) {
 
 // coordsvc sometimes asks two brokers, and cancels the slower request. If that request is canceled while it waits for
 // memory for its response, the API call must not fail. But if it times out while it waits for memory, the call must fail.
-func TestCallFailsIfARequestTimesOutWaitingForMemoryButNotIfTheRequestIsCanceled(t *testing.T) {
+func TestWaitingForMemoryFailsTheCallOnTimeoutButNotOnCancellation(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {
