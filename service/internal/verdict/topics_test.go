@@ -348,7 +348,7 @@ func TestCallerCannotUseWildcardsToGuessHiddenTopicNames(t *testing.T) {
 	require.Empty(t, ask("*").Ignored.Topics.Names)
 }
 
-func TestOkToStopWarnsAboutTheActiveControllerUncheckedRacksAndIgnoredBrokers(t *testing.T) {
+func TestOkToStopWarnsAboutControllersAndIgnoredBrokers(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
