@@ -44,8 +44,8 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 			script.Write(block[1])
 		}
 	}
-	// Skip the go, make, docker and helm commands. They build or run the demo, the container image and the Helm chart, which
-	// have their own tests.
+	// Skip the go, make, docker and helm commands, because they need the repository or other tools. For example, they
+	// install the program or the Helm chart.
 	inRepository := regexp.MustCompile(`(?m)^(go|make|docker|helm) (.*\\\n)*.*\n`)
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],

@@ -241,7 +241,7 @@ func expectationsFor(t *testing.T, version string) release {
 
 // The list "releases" has hard-coded lookup results for each Kafka version. The test empties that list, so that
 // expectationsFor has to derive the results, as it does for an unlisted version.
-func TestRulesForUnlistedKafkaVersionsReproduceTheTableOfExpectedResults(t *testing.T) {
+func TestExpectationsDerivedFromAKafkaVersionMatchTheHardCodedOnes(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

@@ -23,7 +23,7 @@ const zooKeeperDown = "ZooKeeper is probably down"
 
 // While ZooKeeper is down, each request that needs ZooKeeper blocks one of a broker's request handler threads. Kafka keeps
 // accepting writes as long as some threads are free, so coordsvc must block only a few.
-func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
+func TestKafkaWritesAreNotBlockedByCoordsvcWhileZooKeeperIsDown(t *testing.T) {
 	t.Parallel()
 
 	// Test both 2.7 and 2.8, because Kafka 2.8 changed two things:
