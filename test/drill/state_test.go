@@ -14,10 +14,10 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role is a placeholder for a broker id, needed because the drill plans its faults before Kafka has elected a
-// controller. Role 0 is the active controller, or broker 1 if the controller is dedicated. The other roles follow in order
-// of id: if Kafka elects broker 2, roles 0, 1 and 2 are brokers 2, 3 and 1. It doesn't matter which broker Kafka elects,
-// because replicas are spread evenly.
+// A role is a placeholder for a broker id, needed because the drill plans its faults before Kafka has elected a controller.
+// Role 0 is the active controller, or broker 1 if the controller is dedicated. The next roles take the next ids, wrapping
+// around: if Kafka elects broker 2, roles 0, 1 and 2 are brokers 2, 3 and 1. Because replicas are spread evenly, a plan
+// works the same way whichever broker Kafka elects.
 type role int
 
 // String prints the roles as A, B and C.
