@@ -121,7 +121,7 @@ type Pool struct {
 	MaxWaiters              int
 }
 
-// Lookup has the limits of a call and of its requests to Kafka.
+// Lookup holds the lookup.* settings, such as the key limit and the timeouts of an API call.
 type Lookup struct {
 	MaxKeys        int
 	ChunkKeys      int
