@@ -17,5 +17,5 @@
 //   - A login is the SASL configuration of a client.
 //   - An option is a name=value pair of the login module in sasl.jaas.config. Options become entries too.
 //   - A reference is a placeholder such as ${file:PATH:KEY}, which one of Kafka's config providers resolves.
-//   - A dialect says which client knows a config: the Java client, librdkafka, or both.
+//   - A dialect says which Kafka clients accept a config name: the Java client, librdkafka, or both.
 package clientfile
