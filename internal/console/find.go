@@ -104,8 +104,9 @@ func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// Ignore the advice when comparing denied or nonexistent keys, because the page doesn't show it for each of them. That
-		// advice can mention the key's name, so comparing it would put each such key in a section of its own.
+		// Don't compare the advice of denied or nonexistent keys. It can contain the key's name, so each key would get a
+		// section of its own. The page shows one piece of advice for a whole section of denied keys, and none for
+		// nonexistent keys.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}
