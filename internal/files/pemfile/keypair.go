@@ -97,8 +97,8 @@ func parseKey(der []byte) (crypto.Signer, error) {
 }
 
 // certificateOf returns the certificate in chain that matches the key, or nil if there is none. The first certificate must
-// be parsable. A later certificate that can't be parsed is skipped, because coordsvc only passes the rest of the chain on
-// to the peer.
+// be parsable. The search skips any later certificate that can't be parsed, because coordsvc doesn't need to parse a
+// certificate to send it to the peer.
 func certificateOf(key crypto.Signer, chain []block) (*x509.Certificate, error) {
 	for i, b := range chain {
 		certificate, err := x509.ParseCertificate(b.der)
