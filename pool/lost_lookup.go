@@ -67,7 +67,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 // to lose its connection was a FindCoordinator request, and at most one slow request has lost its connection. The caller
 // holds ln.mu.
 func (ln *lane) isPausedByLostLookup() bool {
-	// ln.pause grows each time a slow request loses its connection, so a value above firstPause means that several were
-	// lost. The pause must then run its course, because an earlier request could still be blocking a broker thread.
+	// After a slow request loses its connection, the lane holds back new requests for ln.pause. That time grows with each
+	// loss, so a value above firstPause means that several requests were lost. The pause must then not end early, because
+	// an earlier request could still be blocking a broker thread.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }
