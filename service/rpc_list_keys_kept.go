@@ -52,8 +52,9 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	return nil
 }
 
-// keep stores a listing for later pages, and returns the id of its slot. It never overwrites a newer listing of the same
-// selection. If memory is short, it drops the oldest listings, and returns false if that doesn't free enough.
+// keep stores a listing so that ListKeys can serve later pages from it, and returns the id of its slot. The argument
+// selection identifies the query. If a listing for that query is already stored, the newer of the two is kept. If memory is
+// short, keep drops the oldest listings, and returns false if that doesn't free enough.
 //
 // Complete and incomplete listings are stored separately. Otherwise a caller with a short timeout, who got only some of
 // the keys, could overwrite a complete listing that other callers are paging through.

@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The service checks for cut-off brokers before it builds the response, so that there is still time to repeat a plain
-	// lookup (see replaceIfStale). If a broker is cut off after that check, staleSource is not updated.
+	// The field is set before the response is built, so that a lookup without explanations can be repeated at another
+	// broker (see replaceIfStale). It is not updated if a broker turns out to be cut off later.
 	staleSource string
 }
 
