@@ -347,8 +347,8 @@ func (view *View) topics() []*Topic {
 }
 
 // topicNamesToDescribe returns the names of the topics in the given state, for a DescribeConfigs request. It skips topics
-// whose configs Kafka has recently denied to a [Watch] (settingsDenied). Kafka logs each denial, so asking again at every
-// poll would fill the broker's log.
+// that have Topic.settingsDenied set. A [Watch], which polls the cluster, sets that field for a while after Kafka refuses
+// to return a topic's configs. Kafka logs each refusal, so asking again at every poll would fill the broker's log.
 func (view *View) topicNamesToDescribe(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
