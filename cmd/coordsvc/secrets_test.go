@@ -182,8 +182,8 @@ func assertNoSecret(t *testing.T, input, output string) {
 	}
 }
 
-// settingsOutput loads the settings from environ, and returns everything that the commands, the log or the admin port could
-// print about them. It is twenty times as fast as running "coordsvc config".
+// settingsOutput loads and checks the settings from environ. It returns the error text, the warnings, and the name and
+// displayed value of each setting. It is twenty times as fast as running "coordsvc config".
 func settingsOutput(environ ...string) (string, error) {
 	loaded, err := config.Load(config.Sources{Environ: environ, Require: requiredToServe})
 	var texts []string
