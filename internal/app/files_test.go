@@ -176,8 +176,8 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 // requireLinearTime checks that parsing takes linear time. It compares the CPU time for one large input with that for 32
 // small ones of the same total size. Unlike a fixed time limit, this also works on a busy machine.
 //
-// settings(size) must return an input of the given size. The large input has size n/8, or n under "make test-full-size".
-// The result is the error from parsing the large input.
+// The function settings must return an input whose length is proportional to its argument. For the large input, that
+// argument is n/8 in a normal run, and n in "make test-full-size". The result is the error from parsing the large input.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (
