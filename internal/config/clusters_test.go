@@ -137,8 +137,7 @@ clusters:
 	require.EqualError(t, err, "clusters.b.sasl.username (flag --kafka-sasl-username): it has no effect without clusters.b.sasl.mechanism")
 }
 
-// A named cluster must not inherit the shared password if the cluster's protocol has no SASL, or if it sets another
-// username.
+// A named cluster inherits the default password only if the cluster uses SASL and keeps the default username.
 func TestClusterInheritsTheDefaultPasswordOnlyWithTheDefaultUsername(t *testing.T) {
 	client := writeProperties(t, "PLAINTEXT", "")
 	shared := "kafka: {brokers: ['SASL_SSL://k:1'], sasl: {mechanism: PLAIN, username: common, password: hunter2}}\nclusters:\n"
