@@ -423,8 +423,9 @@ func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int 
 	for range lookups {
 		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
-		// The pool sometimes checks that the stub's idle connection is still open. That can take a millisecond, and meanwhile
-		// lookups go to other brokers. Pause between lookups, so that one check can't divert many of them.
+		// The pool sometimes spends a millisecond checking that an idle connection to the stub is still open. Lookups can't
+		// use that connection meanwhile, so they go to other brokers. Without this pause, many lookups could fall into that
+		// millisecond, and the stub would get too few of them.
 		time.Sleep(10 * time.Millisecond)
 	}
 
