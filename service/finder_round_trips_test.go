@@ -129,9 +129,9 @@ func TestLookupOfManyKeysNeedsFewRoundTripsEvenWithOneKeyPerRequest(t *testing.T
 func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the expected duration of a call, which has to wait for the slow broker's batch. That batch should have
-		// the minimum size of 4 keys. Splitting 100 keys evenly over the pool's 12 connections would give the batch 9 keys,
-		// and fail the test.
+		// usualTime is the expected duration of a call: one round trip, plus 4 requests to the slow broker. The Finder
+		// gives each connection a batch of keys, and should give the slow broker only the smallest batch, which has 4 keys.
+		// Splitting 100 keys evenly over the pool's 12 connections would give that batch 9 keys, and fail the test.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 
