@@ -202,7 +202,7 @@ func TestExplainCountsFencedBrokersTowardTheReplicationFactor(t *testing.T) {
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
 
-func TestOffsetsTopicHiddenByACLsIsAssumedToExistIfABrokerServesTheGroup(t *testing.T) {
+func TestInspectorAssumesThatAHiddenOffsetsTopicExistsIfTheGroupIsServed(t *testing.T) {
 	s := newFakeCluster(t)
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 	for _, stub := range s.stubs {
