@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// The helpers in this file create groups and transactions on real Kafka with a Kafka client, and check what explain
-// reports.
+// The helpers in this file use a Kafka client to create groups and transactions on a real cluster. Then they check what the
+// command "coordsvc explain" says about them.
 
 // explainOnEveryRelease checks how explain describes a group before and after its first commit. Before Kafka 0.10.1, no
 // request shows a group without members, so explain must report that it could not get a description.

@@ -21,8 +21,8 @@ import (
 var allRepairs = flag.String("all-repairs", "", "run every repair on these Kafka versions, instead of the first repair on the newest")
 
 const (
-	// Broker lostBrokerID leads the partitions that go offline. Broker staleBrokerID has their other replica, which is
-	// out of sync.
+	// Broker lostBrokerID leads the partitions that go offline. If such a partition has a second replica, that replica is
+	// on broker staleBrokerID, and is out of sync.
 	lostBrokerID  = 3
 	staleBrokerID = 2
 	// firstDisk and secondDisk are a broker's log directories. Only the test that replaces a disk uses secondDisk.
