@@ -46,9 +46,9 @@ func (r *run) proxied() []*kafkatest.Broker {
 	return nil
 }
 
-// startProxies starts a separate proxy for each kind of [caller], if the run needs proxies. Some faults disrupt only a set
-// number of responses. With a shared proxy, the service could get all the disruptions that are meant for a coordsvc
-// command, or the reverse. Call closeProxies afterward.
+// startProxies starts two proxies in front of Kafka, if the run needs them: one for "coordsvc serve", and one for the other
+// coordsvc commands. Some faults disrupt only the next few responses. With a shared proxy, one of the two could use up
+// those disruptions, and the other would go untested. Call closeProxies afterward.
 func (r *run) startProxies() error {
 	r.proxies = map[caller]*proxy{}
 	if r.proxied() == nil {
