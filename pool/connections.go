@@ -389,7 +389,7 @@ func (c *Cluster) runRenewal(b *broker, res *puddle.Resource[*conn]) {
 	// dial will show whether the credentials still work.
 	if c.base.Err() == nil {
 		c.count.failedRenewals.Add(1)
-		b.log.Warn("re-authentication failed, the connection is replaced", "error", err.Error())
+		c.logRate.Warn(b.log, "re-authentication failed, the connection is replaced", "error", err.Error())
 		c.exchangeFailed(b, cn, err)
 	}
 	c.closeInUse(b, res, closedSession)

@@ -3,6 +3,8 @@ package pool
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // Callers make lookups for five seconds, while sessions last only one or two seconds and each authentication step takes
@@ -158,6 +161,30 @@ func TestConnectionIsReplacedIfReauthenticationIsRejected(t *testing.T) {
 		time.Sleep(11 * time.Second)
 		_, err := acquireAndLookup(t.Context(), c, "group")
 		requireKind(t, err, SASLFailed, "rejected the token")
+	})
+}
+
+func TestFailedReauthenticationsOnManyBrokersLogOnlyOneWarning(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		const brokers, session = 20, 10 * time.Second
+		stubs := kafkatest.NewStubs(t, brokers, kafkatest.StubConfig{Network: network})
+		sasl := &kafkatest.SASL{Users: testUsers(), Session: session}
+		for _, stub := range stubs {
+			stub.RequireSASL(sasl)
+		}
+
+		var log testenv.Buffer
+		c := newCluster(t, network, kafkatest.Addrs(stubs...), validLogin("PLAIN"), withoutDiscovery, func(cfg *Config) {
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		})
+		c.Start()
+		time.Sleep(session / 2)
+
+		sasl.Change(func(s *kafkatest.SASL) { s.Users = nil })
+		time.Sleep(session)
+
+		require.GreaterOrEqual(t, c.Stats().FailedRenewals, int64(brokers))
+		require.Equal(t, 1, strings.Count(log.String(), "re-authentication failed"))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/lograte"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
@@ -17,6 +18,7 @@ type Cluster struct {
 	clock          clock
 	respondedAt    atomic.Int64 // when any broker last responded on a ready connection; 0: never
 	count          counters
+	logRate        lograte.Limiter
 	id             identity
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
