@@ -38,12 +38,14 @@ func (f *File) Variables(environ []string) []Variable {
 		name, value, _ := strings.Cut(variable, "=")
 		set[name] = value
 	}
+
 	var found []Variable
 	for _, option := range slices.Sorted(maps.Keys(f.overridable)) {
 		name := strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(option))
 		if _, ok := set[name]; !ok {
 			name = option
 		}
+
 		// Report a variable if its value differs from the option in the file. Also report the variable for
 		// oauth.ssl.endpoint.identification.algorithm if it is empty, because an empty value turns off the TLS host name
 		// check. The comparison alone could miss that, because an option that the file lacks is stored as "" too.
@@ -53,6 +55,7 @@ func (f *File) Variables(environ []string) []Variable {
 			found = append(found, Variable{name, option, value})
 		}
 	}
+
 	return found
 }
 
