@@ -112,9 +112,11 @@ func byCause(results []*result) (sections [][]*result) {
 		}
 		return cmp.Or(order, cmp.Compare(x.GetAdvice(), y.GetAdvice()))
 	}
+
 	sorted := slices.SortedStableFunc(slices.Values(results), func(a, b *result) int {
 		return cmp.Or(compare(a, b), cmp.Compare(a.GetCoordinator().GetNodeId(), b.GetCoordinator().GetNodeId()))
 	})
+
 	for i, r := range sorted {
 		if i == 0 || compare(sorted[i-1], r) != 0 {
 			sections = append(sections, nil)
