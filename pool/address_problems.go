@@ -176,6 +176,7 @@ func (c *Cluster) differentIDs() []AddressProblem {
 	if len(byCluster) < 2 {
 		return nil
 	}
+
 	used := "results can come from any of them"
 	if id := c.id.id.Load(); id != nil {
 		used = fmt.Sprintf("results come from %q, which responded first", Excerpt(*id))
