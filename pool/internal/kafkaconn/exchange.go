@@ -106,12 +106,14 @@ func (c *Conn) pipeline(x *exchange) error {
 		if x.sent == x.done {
 			return x.encodeErr
 		}
+
 		if err := c.receive(x); err != nil {
 			return err
 		}
 		if took := time.Since(c.since); x.done == 0 && c.ready && !c.Slow && took >= 0 {
 			c.observer.Took(took)
 		}
+
 		x.inFlight -= x.sizes[x.done]
 		x.done++
 	}
