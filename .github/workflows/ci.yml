@@ -1,4 +1,5 @@
-# All checks are in .ci/run, so that they run in the same way on every machine.
+# The checks are in .ci/run, so that they run in the same way on every machine. The chart's tests in real API servers
+# have their own workflow, chart.yml.
 name: CI
 
 on:
@@ -40,7 +41,7 @@ jobs:
 
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180 # a run without caches builds Kubernetes twice
+    timeout-minutes: 120
     container:
       # .ci/run needs Go, root and Debian's packages.
       image: golang:1.26-bookworm
@@ -57,8 +58,8 @@ jobs:
           path: |
             /root/.cache/coordsvc
             /root/.m2
-          key: servers-${{ hashFiles('tools/kubernetes/**', 'internal/testkit/kafkatest/**', 'Makefile') }}
-          restore-keys: servers-
+          key: kafka-${{ hashFiles('internal/testkit/kafkatest/**', 'Makefile') }}
+          restore-keys: kafka-
       - uses: actions/cache@v5
         with:
           path: |
