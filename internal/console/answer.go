@@ -35,6 +35,9 @@ type answer struct {
 	Millis   int
 	Copies   *copies
 
+	// Suggestions link to the keys that the user may have meant, and are shown right below the cause.
+	Suggestions []link
+
 	Fix       *fix
 	SignIn    bool // show the token field
 	Notices   []notice

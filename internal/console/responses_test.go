@@ -76,7 +76,7 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 		path, fields string
 		want         []string
 	}{
-		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders?", "Explain orders"}},
+		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders? Explain orders"}},
 		{"explain?key=k", results(rebalancing), []string{"but needs attention It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
 		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Could not check: its members Why Denied. kafka-acls.sh User:team Copy"}},
 		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "may be wrong. Two clusters.", "1 group does not exist. Did you mean orders?"}},

@@ -111,9 +111,8 @@ func (a *answer) moveActionUp(action string) {
 	}
 }
 
-// offerToWait adds a command with --wait to the advice box, with a sentence that explains the command. The condition says
-// what to wait for, such as "the cluster has been healthy".
-func (f *fix) offerToWait(command, condition string) {
-	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 once " + condition + " for 30 seconds:"
+// offerToWait adds a command with --wait to the advice box, with a sentence that explains the command.
+func (f *fix) offerToWait(command string) {
+	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 once the check has kept passing for 30 seconds:"
 	f.Command = command
 }
