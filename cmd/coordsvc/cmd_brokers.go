@@ -44,7 +44,7 @@ func (c *brokersCmd) Run(inv *invocation) error {
 
 	brokers, err := listBrokers(inv.ctx, api, loaded.Lookup.DefaultTimeout)
 	if err != nil {
-		return inv.callFailure(err)
+		return inv.failureOf(err)
 	}
 
 	names := func() []string { return nodeIDs(brokers) }

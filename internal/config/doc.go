@@ -45,7 +45,4 @@
 //     Secret: add the Secret to secrets in values.yaml and to coordsvc.secretFiles in
 //     templates/_settings.tpl.
 //  7. Add a line to CHANGELOG.md.
-//
-// To rename a setting, change the Path of its row and put the old path into Formerly. The
-// old name then still works, with a warning.
 package config

@@ -31,9 +31,6 @@ func (s *Setting) writeMarkdown(b *strings.Builder) {
 	if s.Example != "" && !strings.HasSuffix(s.Path, "-file") { // an example of a file name would tell the reader nothing
 		meaning += fmt.Sprintf(" Example: `%s`.", s.Example)
 	}
-	if old := s.old(); old != nil {
-		meaning += fmt.Sprintf(" The old name `%s` still works, with a warning, but not together with the new one.", old.Path)
-	}
 	if s.Secret {
 		meaning += " coordsvc never prints it."
 	}

@@ -25,7 +25,7 @@ func NewFlags(sections ...string) *Flags {
 func newFlags(table []*Setting, sections []string) *Flags {
 	f := &Flags{}
 	var fields []reflect.StructField
-	for _, s := range withOldNames(table) {
+	for _, s := range table {
 		if len(sections) > 0 && !slices.Contains(sections, s.Section()) {
 			continue
 		}
@@ -35,9 +35,7 @@ func newFlags(table []*Setting, sections []string) *Flags {
 			fieldType = reflect.TypeFor[flagBool]()
 		}
 		more := ""
-		if find(table, s.Path) == nil { // an old name
-			more = ` hidden:""`
-		} else if s.Aliases != nil {
+		if s.Aliases != nil {
 			more = fmt.Sprintf(` aliases:%q`, strings.Join(s.Aliases, ","))
 		}
 

@@ -13,15 +13,15 @@ import (
 // JSONSchema returns the JSON schema (draft 2020-12) of the service's settings, for editors and for checks before a
 // deployment. The schema accepts the usual spellings of a value, but not every spelling that Load accepts. It can't
 // check the range of a number that is written as a string.
-func JSONSchema() string { return jsonSchema(table) }
+func JSONSchema() string { return jsonSchema() }
 
 // FileSchema returns the text of docs/coordsvc.schema.json, which covers the settings of both the service and the
 // command-line client. The Helm chart must use [JSONSchema], which covers only the service and so catches more mistakes.
 // For example, a user may forget to indent token-file under auth. FileSchema would miss that mistake, because the client
 // has a top-level token-file.
-func FileSchema() string { return jsonSchema(table, terminalTable...) }
+func FileSchema() string { return jsonSchema(terminalTable...) }
 
-func jsonSchema(table []*Setting, terminal ...*Setting) string {
+func jsonSchema(terminal ...*Setting) string {
 	root := object{
 		"$schema":              "https://json-schema.org/draft/2020-12/schema",
 		"title":                "Settings of coordsvc",
@@ -32,18 +32,13 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 		"$defs":                forms(),
 	}
 
-	for _, s := range withOldNames(table) {
+	for _, s := range table {
 		path := strings.Split(s.Path, ".")
 		at := root
 		for _, name := range path[:len(path)-1] {
 			at = at.group(name)
 		}
-		property := s.schema()
-		if find(table, s.Path) == nil { // an old name
-			property["deprecated"] = true
-			delete(property, "default")
-		}
-		at["properties"].(object)[path[len(path)-1]] = property
+		at["properties"].(object)[path[len(path)-1]] = s.schema()
 	}
 
 	for _, s := range terminal {
