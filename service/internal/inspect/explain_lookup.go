@@ -19,6 +19,11 @@ type Found struct {
 	Err error
 	// Doubtful means that Err may be specific to this broker or connection, so the lookup may succeed at another broker.
 	Doubtful bool
+
+	// ownTopic is the internal topic according to the broker that responded, and ownTopicErr says why it could not be read.
+	// Both are nil unless the result was unexpected (see withOwnMetadata).
+	ownTopic    *Topic
+	ownTopicErr error
 }
 
 // A LookUp finds the coordinators of keys on the given connection, and returns one result per key. It retries only if one

@@ -1,0 +1,102 @@
+package inspect
+
+import (
+	"context"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// This file tells a changed partition count from brokers that merely disagree about a leader. In both cases, a key's
+// coordinator is not the leader that the view shows. But only a changed count makes a broker contradict its own Metadata.
+// The difference matters, because the repair for a changed count deletes all groups.
+
+// withOwnMetadata extends a lookup: if a result doesn't match the topic, it also reads the Metadata of the broker that
+// responded. It must use the same connection, because a load balancer may send another one to a different broker.
+func withOwnMetadata(lookUp LookUp, topic *Topic) LookUp {
+	return func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]Found, error) {
+		found, err := lookUp(ctx, lease, t, keys)
+		if err != nil {
+			return found, err
+		}
+
+		var unexpected []*Found
+		for n := range found {
+			if compare(topic.Of(keys[n]), &found[n]) == PartitionsChanged {
+				unexpected = append(unexpected, &found[n])
+			}
+		}
+		if unexpected == nil {
+			return found, nil
+		}
+
+		ctx, cancel := halfOf(ctx) // leave time for the other keys
+		defer cancel()
+		own, err := readTopic(ctx, lease, t)
+		for _, f := range unexpected {
+			f.ownTopic = own
+			f.ownTopicErr = err
+		}
+		return found, nil
+	}
+}
+
+// showsResize reports whether the broker that answered the lookup has shown a sign of a changed partition count.
+func (e *Explanation) showsResize() bool {
+	if e.Finding != PartitionsChanged {
+		return false
+	}
+	own := e.Found.ownTopic
+	if own == nil || own.Size() == 0 {
+		return false
+	}
+
+	contradictsItself := compare(own.Of(e.Key), e.Found) == PartitionsChanged
+	return contradictsItself || own.Size() != e.Topic.Size()
+}
+
+// resizeSigns counts, for each key of a question, the attempts that showed a sign of a changed partition count.
+type resizeSigns []int
+
+// enoughResizeSigns is more than one, because a leader can move between a lookup and the Metadata request after it.
+const enoughResizeSigns = 2
+
+func (signs resizeSigns) add(all []Explanation) {
+	for n := range all {
+		if all[n].showsResize() {
+			signs[n]++
+		}
+	}
+}
+
+// withdrawUnconfirmed changes the finding [PartitionsChanged] to [NotChecked] for the keys that have too few signs.
+func (signs resizeSigns) withdrawUnconfirmed(all []Explanation) {
+	for n := range all {
+		if e := &all[n]; e.Finding == PartitionsChanged && signs[n] < enoughResizeSigns {
+			e.Coordinator = e.whyUnconfirmed()
+			e.Finding = NotChecked
+		}
+	}
+}
+
+func (e *Explanation) whyUnconfirmed() partitions.Broker {
+	const (
+		mismatch = "the lookup did not return the leader of its partition"
+		caution  = " Don't restart any broker until coordsvc is-whole passes, because partitions may have been added to the internal topic."
+	)
+
+	why := partitions.Broker{State: partitions.BrokerNotChecked}
+	switch err := e.Found.ownTopicErr; {
+	case err != nil:
+		why.Cause = mismatch + ", and the request to find out why failed: " + reason(err)
+		why.Advice = failed(err).Advice() + caution
+	case e.showsResize():
+		why.Cause = mismatch + ", and the call ran out of time before it could rule out a leader election"
+		why.Advice = "Try again with a longer --timeout." + caution
+	default:
+		why.Cause = "the brokers disagree about the leader of its partition"
+		why.Advice = "Try again in a few seconds. If this persists, a broker has stale metadata, so run coordsvc is-whole and check the brokers' logs."
+	}
+	return why
+}
