@@ -90,6 +90,18 @@ func (m model) stop(nodes uint) Verdict {
 	return verdict
 }
 
+func (m model) writesFail() bool {
+	return slices.ContainsFunc(m.partitions, func(p modelPartition) bool { return !m.writable(p) })
+}
+
+// lags reports whether a voter or a replica is behind. A new replica doesn't count while its broker is running.
+func (m model) lags() bool {
+	underReplicated := func(p modelPartition) bool { return p.inSync|p.adding&m.running != p.replicas }
+	return m.current != m.voters || slices.ContainsFunc(m.partitions, underReplicated)
+}
+
+func (m model) healthy() bool { return !m.writesFail() && !m.lags() }
+
 // healed returns a copy of the cluster in which all brokers are running, and all replicas and voters have caught up.
 func (m model) healed() model {
 	m.running, m.current, m.partitions = 1<<modelBrokers-1, m.voters, slices.Clone(m.partitions)
@@ -112,7 +124,7 @@ func (m model) facts() *inspect.Facts {
 		described := kafkawire.MetadataPartition{
 			Leader: append(members(p.inSync), kafkawire.NoNode)[0], Replicas: members(p.replicas), ISR: members(p.inSync), OfflineReplicas: members(p.replicas &^ m.running),
 		}
-		f.Moves.ByTopic[name] = map[int32]kafkawire.Reassignment{0: {Adding: members(p.adding)}}
+		f.Moves.ByTopic[name] = map[int32]kafkawire.Reassignment{0: {Replicas: members(p.replicas), Adding: members(p.adding)}}
 		if i == 0 {
 			f.Topics = []inspect.Topic{{Name: name, MinInSync: int32(p.minimum), Partitions: []partitions.Partition{reader.Read(&described)}}}
 			continue
@@ -135,8 +147,7 @@ func TestOkToStopAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 			continue
 		}
 
-		judge := judgeOf(m.facts(), Options{})
-		got := judge.Stop(members(stopping))
+		got := judgeOf(m.facts(), Options{}).Stop(members(stopping))
 		seen[got.Verdict]++
 		require.Equal(t, m.stop(stopping), got.Verdict, "%+v: %s", m, got.Message)
 		if got.Verdict != Safe {
@@ -144,16 +155,32 @@ func TestOkToStopAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 		}
 
 		checkSummary(t, got)
-		checkSummary(t, judge.Whole(nil, nil))
-
-		healed := m.healed()
-		someFail := slices.ContainsFunc(healed.partitions, func(p modelPartition) bool { return !healed.writable(p) })
-		whole := judgeOf(healed.facts(), Options{}).Whole(nil, nil)
-		require.Equal(t, !someFail, whole.Verdict == Safe, "%+v", m)
-		require.False(t, whole.WaitingHelps, "%+v", m)
 	}
 
 	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
 		require.Greater(t, seen[verdict], 1000, "the random clusters must produce each verdict often")
 	}
+}
+
+func TestIsWholeAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
+	r := rand.New(rand.NewPCG(29, 2))
+	needNewReplicas := 0
+	for range 10_000 {
+		random := randomModel(r)
+		for _, m := range []model{random, random.healed()} {
+			got := judgeOf(m.facts(), Options{}).Whole(nil, nil)
+			heals := !m.healthy() && m.healed().healthy()
+
+			require.Equal(t, m.healthy(), got.Verdict == Safe, "%+v: %s", m, got.Message)
+			require.Equal(t, m.writesFail(), got.IsOutage(), "%+v: %s", m, got.Message)
+			require.Equal(t, heals, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
+			checkSummary(t, got)
+
+			if heals && !m.lags() {
+				needNewReplicas++
+			}
+		}
+	}
+
+	require.Greater(t, needNewReplicas, 10, "in some clusters, the only problem must be that writes need a new replica")
 }

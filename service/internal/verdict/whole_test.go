@@ -1,0 +1,74 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+func isWhole(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
+
+func TestIsWholeFailsWhileWritesNeedAReplicaThatIsBeingAdded(t *testing.T) {
+	for effect, r := range map[string]*Report{
+		"writes with acks=all fail": isWhole(topic("a", "12", "1", 2), moving("a", "2", "")),
+		"can't commit":              isWhole(replicas(0, 1, 2), inSync(0, 1), moving("__consumer_offsets", "2", "")),
+	} {
+		summary := r.Summary()
+		require.Equal(t, "The cluster is not healthy, because a reassignment is still copying replicas to broker 2.", summary.Headline)
+		require.Contains(t, summary.Effects[0], effect)
+		require.Contains(t, summary.Action, "throttle")
+		require.True(t, r.WaitingHelps)
+	}
+
+	alsoLagging := isWhole(topic("a", "12", "1", 2), moving("a", "2", ""), inSync(0, 1, 2))
+	require.Equal(t, "replicas on brokers 2 and 3 are not in sync", alsoLagging.Summary().Cause)
+}
+
+func TestIsWholeNeedsMinInSyncReplicasDuringAReassignment(t *testing.T) {
+	adding := moving("a", "2", "")
+	userFails := func(c *cluster) { c.UserTopics[0].NotSeen = &wasReset }
+	internalFails := func(c *cluster) {
+		c.Topics[0].MinInSync = 0
+		c.Gaps = []inspect.Gap{{Kind: inspect.GapMinInSync, Topic: &c.Topics[0], Cause: wasReset}}
+	}
+
+	for name, c := range map[string]struct {
+		got  *Report
+		want Verdict
+	}{
+		"enough replicas are in sync":      {isWhole(topic("a", "132", "13", 2), adding), Safe},
+		"the topic is ignored":             {isWhole(topic("a", "12", "1", 2), adding, ignoreTopics("a")), Safe},
+		"a third replica is ignored":       {isWhole(topic("a", "142", "1", 2), adding, ignoreBroker4), Wait},
+		"the configs are denied":           {isWhole(topic("a", "12", "1", 0), adding), Safe},
+		"no configs of the user topic":     {isWhole(topic("a", "12", "1", 0), adding, userFails), Unknown},
+		"no configs of the internal topic": {isWhole(inSync(0, 1), moving("__consumer_offsets", "23", ""), internalFails), Unknown},
+		"no configs of another topic":      {isWhole(topic("a", "12", "1", 1), adding, internalFails), Safe},
+	} {
+		require.Equal(t, c.want, c.got.Verdict, "%s: %s", name, c.got.Message)
+	}
+}
+
+func TestIsWholeSaysIfACLsKeptItFromCheckingZooKeeper(t *testing.T) {
+	const (
+		caveat  = "is healthy as far as coordsvc can tell: coordsvc could not check whether ZooKeeper is up (grant "
+		healthy = "is healthy: all 3 brokers are up"
+	)
+	zooKeeper := func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }
+	internalDenied := notSeen(inspect.GapMinInSync)
+	userDenied := topic("a", "12", "12", 0)
+
+	for name, c := range map[string]struct {
+		got  *Report
+		want string
+	}{
+		"only an internal topic":        {isWhole(zooKeeper, minInSync(0), internalDenied, strict), caveat},
+		"only a user topic":             {isWhole(zooKeeper, minInSync(0), noTopic, userDenied), caveat},
+		"an internal topic is readable": {isWhole(zooKeeper, userDenied), healthy},
+		"a user topic is readable":      {isWhole(zooKeeper, minInSync(0), internalDenied, topic("a", "12", "12", 1)), healthy},
+		"KRaft":                         {isWhole(minInSync(0), internalDenied), healthy},
+	} {
+		require.Contains(t, c.got.Message, c.want, name)
+	}
+}
