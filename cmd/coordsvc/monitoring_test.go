@@ -48,8 +48,7 @@ var (
 	}
 )
 
-// A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it. Its metrics get the
-// label job="prod". The test also adds metrics with other job labels, to check that the queries keep the jobs apart.
+// A monitoredScene describes a simulated cluster, and the alerts and dashboard tiles to expect for it.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // if true, the bootstrap address is a load balancer that no broker advertises
@@ -115,8 +114,30 @@ func advertiseWrongPorts(_ int32, resp kafkawire.Response) {
 // A promObject is a YAML mapping in a test file for promtool.
 type promObject = map[string]any
 
+// targetLabels are the labels that Prometheus adds to the metrics of a scene, and to those of a healthy installation beside it.
+type targetLabels struct{ scene, neighbor string }
+
+var (
+	withoutNamespaces = targetLabels{scene: `job="prod"`, neighbor: `job="staging"`}
+	inTwoNamespaces   = targetLabels{scene: `namespace="eu",job="prod"`, neighbor: `namespace="us",job="prod"`}
+)
+
+// A recording maps each series to its values, in promtool's syntax.
+type recording map[string]string
+
+// withLabels returns the recording as input series for promtool, as if it came from a target with these labels.
+func (r recording) withLabels(target string) (series []promObject) {
+	for id, values := range r {
+		name, labels, _ := strings.Cut(id, "{")
+		labeled := fmt.Sprintf(`%s{%s,instance="a",%s`, name, target, cmp.Or(labels, "}"))
+		series = append(series, promObject{"series": labeled, "values": values})
+	}
+	return series
+}
+
 // TestMonitoring checks the alert rules and dashboard queries in deploy/. It collects coordsvc's real metrics in several
-// cluster states, and has promtool evaluate the rules and queries on them.
+// cluster states, and has promtool evaluate the rules and queries on them. A healthy installation and unrelated programs
+// share the same Prometheus, and must not change the results.
 func TestMonitoring(t *testing.T) {
 	promtool := os.Getenv("COORDSVC_TEST_PROMTOOL")
 	if promtool == "" {
@@ -126,15 +147,22 @@ func TestMonitoring(t *testing.T) {
 	rules, err := filepath.Abs("../../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 
-	neighbors := append(monitoredScenes()["healthy"].scrape(t, "staging"),
-		promObject{"series": `up{job="prometheus",instance="a"}`, "values": "1x40"},
-		promObject{"series": `go_goroutines{job="prometheus",instance="a"}`, "values": "30x40"},
-		promObject{"series": `up{job="node",instance="a"}`, "values": "0x40"})
+	healthy := monitoredScenes()["healthy"].scrape(t)
+	unrelated := slices.Concat(
+		recording{"up": "1x40", "go_goroutines": "30x40"}.withLabels(`job="prometheus"`),
+		recording{"up": "0x40"}.withLabels(`job="node"`))
 
 	for name, scene := range monitoredScenes() {
 		t.Run(name, func(t *testing.T) {
-			test := promObject{"interval": "1m", "input_series": slices.Concat(neighbors, scene.scrape(t, "prod")), "promql_expr_test": scene.checks(t)}
-			content, err := json.Marshal(promObject{"rule_files": []string{rules}, "tests": []promObject{test}})
+			recorded := scene.scrape(t)
+
+			var tests []promObject
+			for _, labels := range []targetLabels{withoutNamespaces, inTwoNamespaces} {
+				series := slices.Concat(recorded.withLabels(labels.scene), healthy.withLabels(labels.neighbor), unrelated)
+				tests = append(tests, promObject{"interval": "1m", "input_series": series, "promql_expr_test": scene.checks(t, labels)})
+			}
+
+			content, err := json.Marshal(promObject{"rule_files": []string{rules}, "tests": tests})
 			require.NoError(t, err)
 
 			file := filepath.Join(t.TempDir(), "test.yaml")
@@ -146,9 +174,8 @@ func TestMonitoring(t *testing.T) {
 	}
 }
 
-// scrape runs a service, and once per simulated minute makes a lookup and reads the metrics. It returns the samples as input
-// series for promtool.
-func (scene monitoredScene) scrape(t *testing.T, job string) (series []promObject) {
+// scrape runs a service, and once per simulated minute makes a lookup and reads the metrics.
+func (scene monitoredScene) scrape(t *testing.T) recording {
 	minutes, end := 20, ""
 	if scene.lastUp != "" {
 		minutes, end = 10, " stale"
@@ -177,13 +204,12 @@ func (scene monitoredScene) scrape(t *testing.T, job string) (series []promObjec
 		}
 	})
 
-	target := fmt.Sprintf(`{job=%q,instance="a",`, job)
+	recorded := recording{"up": fmt.Sprintf("1x%d %s", minutes, scene.lastUp)}
 	for id, values := range samples {
-		name, labels, _ := strings.Cut(id, "{")
-		series = append(series, promObject{"series": name + target + cmp.Or(labels, "}"), "values": strings.Join(values, " ") + end})
+		recorded[id] = strings.Join(values, " ") + end
 	}
 
-	return append(series, promObject{"series": "up" + target + "}", "values": fmt.Sprintf("1x%d %s", minutes, scene.lastUp)})
+	return recorded
 }
 
 // useAlias gives coordsvc a bootstrap address that leads to the first broker, as a load balancer does.
@@ -201,16 +227,16 @@ func (s *stage) useAlias() {
 }
 
 // checks returns the queries that promtool should evaluate, with their expected results.
-func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
+func (scene monitoredScene) checks(t *testing.T, labels targetLabels) (checks []promObject) {
 	expect := func(query string, samples ...promObject) {
 		checks = append(checks, promObject{"expr": query, "eval_time": "20m", "exp_samples": samples})
 	}
 
 	var alerts []promObject
 	for name := range strings.FieldsSeq(scene.alerts) {
-		alerts = append(alerts, promObject{"labels": `{job="prod",alertname="Coordsvc` + name + `"}`, "value": 1})
+		alerts = append(alerts, promObject{"labels": fmt.Sprintf(`{%s,alertname="Coordsvc%s"}`, labels.scene, name), "value": 1})
 	}
-	expect(`group by (job, alertname) (ALERTS{alertstate="firing"})`, alerts...)
+	expect(`group by (namespace, job, alertname) (ALERTS{alertstate="firing"})`, alerts...)
 
 	shown := 0
 	for _, p := range readDashboard(t, "prod|staging") {
@@ -228,7 +254,7 @@ func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
 		assert.Equal(t, want.shows, p.display(want.value), p.Title)
 		assert.True(t, p.Targets[0].Instant, "%s needs an instant query, or it would keep showing its last value", p.Title)
 
-		query := "sum((" + p.Targets[0].Expr + `) unless on (job) up{job="staging"})`
+		query := fmt.Sprintf("sum((%s) unless on (namespace, job) up{%s})", p.Targets[0].Expr, labels.neighbor)
 		expect(fmt.Sprintf("%s or vector(%d)", query, noSeries), promObject{"labels": "{}", "value": want.value})
 	}
 	assert.Len(t, healthyTiles, shown)

@@ -4,9 +4,10 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -23,8 +24,10 @@ func metricsIn(expr string) []string {
 	return names
 }
 
-// metricsByRow returns, for each row of the Grafana dashboard from top to bottom, the metrics that its panels query.
-func metricsByRow(t *testing.T) [][]string {
+type panelQuery struct{ Expr, LegendFormat string }
+
+// queriesByRow returns, for each row of the Grafana dashboard from top to bottom, the queries of its panels.
+func queriesByRow(t *testing.T) [][]panelQuery {
 	t.Helper()
 	content, err := os.ReadFile("../../deploy/grafana/coordsvc.json")
 	require.NoError(t, err)
@@ -32,13 +35,13 @@ func metricsByRow(t *testing.T) [][]string {
 		Panels []struct {
 			Type    string
 			GridPos struct{ Y int }
-			Targets []struct{ Expr string }
-			Panels  []struct{ Targets []struct{ Expr string } } // the panels inside a collapsed row
+			Targets []panelQuery
+			Panels  []struct{ Targets []panelQuery } // the panels inside a collapsed row
 		}
 	}
 	require.NoError(t, json.Unmarshal(content, &dashboard))
 
-	var rows [][]string
+	var rows [][]panelQuery
 	top := 0
 	for _, panel := range dashboard.Panels {
 		require.GreaterOrEqual(t, panel.GridPos.Y, top, "the file must list the panels from top to bottom")
@@ -52,48 +55,54 @@ func metricsByRow(t *testing.T) [][]string {
 		for _, folded := range panel.Panels {
 			panel.Targets = append(panel.Targets, folded.Targets...)
 		}
-		for _, target := range panel.Targets {
-			rows[last] = append(rows[last], metricsIn(target.Expr)...)
-		}
+		rows[last] = append(rows[last], panel.Targets...)
 	}
 
 	require.NotEmpty(t, rows)
 	return rows
 }
 
+func metricsShownBy(queries []panelQuery) []string {
+	var names []string
+	for _, query := range queries {
+		names = append(names, metricsIn(query.Expr)...)
+	}
+	return names
+}
+
 // Somebody who gets paged opens the dashboard next, and must find the alert's metric there.
 func TestEveryMetricUsedByAnAlertHasADashboardPanel(t *testing.T) {
-	shown := map[string]bool{}
-	for _, row := range metricsByRow(t) {
-		for _, name := range row {
-			shown[name] = true
-		}
-	}
+	shown := metricsShownBy(slices.Concat(queriesByRow(t)...))
 
-	content, err := os.ReadFile("../../deploy/prometheus/coordsvc.rules.yaml")
-	require.NoError(t, err)
-	var file struct {
-		Groups []struct {
-			Rules []struct{ Alert, Expr string }
-		}
+	for alert, rule := range alertRules(t) {
+		names := metricsIn(rule.Expr)
+		require.NotEmpty(t, names, alert)
+		assert.Subset(t, shown, names, "%s uses a metric that has no panel", alert)
 	}
-	require.NoError(t, yaml.Unmarshal(content, &file))
-	require.NotEmpty(t, file.Groups)
+}
 
-	for _, group := range file.Groups {
-		require.NotEmpty(t, group.Rules)
-		for _, rule := range group.Rules {
-			names := metricsIn(rule.Expr)
-			require.NotEmpty(t, names, rule.Alert)
-			for _, name := range names {
-				assert.True(t, shown[name], "%s uses %s, which has no panel", rule.Alert, name)
-			}
+func TestEveryDashboardQueryHonorsTheSelectedNamespace(t *testing.T) {
+	for _, query := range slices.Concat(queriesByRow(t)...) {
+		assert.Contains(t, query.Expr, "$namespace")
+		assert.Equal(t, strings.Count(query.Expr, "$job"), strings.Count(query.Expr, "$namespace"), query.Expr)
+	}
+}
+
+// A panel may add up the traffic of all installations. But the names of jobs and clusters are not unique, and a latency
+// percentile of all installations would hide a slow one.
+func TestDashboardKeepsInstallationsApart(t *testing.T) {
+	perInstallation := regexp.MustCompile(`by \([^)]*(job|cluster)|_seconds_bucket`)
+
+	for _, query := range slices.Concat(queriesByRow(t)...) {
+		if perInstallation.MatchString(query.Expr) {
+			assertKeepsInstallationsApart(t, query.Expr)
+			assert.Contains(t, query.LegendFormat, "{{namespace}} {{job}}", query.Expr)
 		}
 	}
 }
 
 func TestFirstDashboardRowShowsKafkaHealthMetrics(t *testing.T) {
-	require.Subset(t, metricsByRow(t)[0], []string{
+	require.Subset(t, metricsShownBy(queriesByRow(t)[0]), []string{
 		"coordsvc_brokers",
 		"coordsvc_quorum_up",
 		"coordsvc_broker_disk_failed",

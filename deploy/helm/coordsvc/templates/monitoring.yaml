@@ -6,7 +6,7 @@ kind: {{ $kind }}
 metadata:
   {{- include "coordsvc.metadata" (list $ "" nil $monitor.labels) | nindent 2 }}
 spec:
-  # The name of the release becomes the job label. The alerts and the dashboard group by this label.
+  # The name of the release becomes the job label. The alerts and the dashboard group by namespace and job.
   jobLabel: app.kubernetes.io/instance
   selector:
     matchLabels:
