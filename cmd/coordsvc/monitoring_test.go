@@ -195,7 +195,7 @@ func (scene monitoredScene) scrape(t *testing.T) recording {
 
 			_, metrics := n.get(t, s.admin+"/metrics")
 			for line := range strings.Lines(metrics) {
-				if blank := strings.LastIndexByte(line, ' '); line[0] != '#' {
+				if blank := strings.LastIndexByte(line, ' '); line[0] != '#' && !isOfUnusedMethod(line) {
 					id := line[:blank]
 					missed := slices.Repeat([]string{"_"}, minute-len(samples[id]))
 					samples[id] = append(append(samples[id], missed...), strings.TrimSpace(line[blank:]))
@@ -210,6 +210,12 @@ func (scene monitoredScene) scrape(t *testing.T) recording {
 	}
 
 	return recorded
+}
+
+// isOfUnusedMethod reports whether a sample belongs to a method that scrape never calls. These series are always 0, and there
+// are so many that they would double promtool's run time.
+func isOfUnusedMethod(sample string) bool {
+	return strings.Contains(sample, `method="`) && !strings.Contains(sample, `method="GetCoordinator"`)
 }
 
 // useAlias gives coordsvc a bootstrap address that leads to the first broker, as a load balancer does.
