@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Count holds the number of keys in each partition of one internal topic. A partition is counted only if coordsvc asked
@@ -27,9 +28,10 @@ type Count struct {
 	// is missing, or because a broker doesn't support listing this type of key.
 	Cut bool
 
-	loading []int32
-	skipped []int32 // leaders that coordsvc did not ask for their keys
-	moved   []int32 // partitions that got another leader after the count
+	loading   []int32
+	skipped   []int32 // leaders that coordsvc did not ask for their keys
+	moved     []int32 // partitions that got another leader during the call
+	confirmed bool    // each leader was checked again after its list; see [Inspector.confirmList]
 }
 
 // Covers reports whether all keys of a partition were counted.
@@ -37,6 +39,27 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 	hidesKeys := func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, p.Leader) }
 	leaderWasAsked := p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.Contains(c.moved, p.Index)
 	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
+}
+
+// discardMoved marks the partitions that now have another leader as not counted, because the old leader may already have
+// left their keys out of its list. It reports whether there were any.
+func (c *Count) discardMoved(topic *Topic, current []kafkawire.MetadataPartition) (changed bool) {
+	if c.confirmed || !Listable(topic.KeyType) {
+		return false
+	}
+
+	leaders := map[int32]int32{}
+	for _, p := range current {
+		leaders[p.Partition] = p.Leader
+	}
+	for n := range topic.Partitions {
+		p := &topic.Partitions[n]
+		if leader, ok := leaders[p.Index]; ok && leader != p.Leader && c.Covers(p) {
+			c.moved = append(c.moved, p.Index)
+			changed = true
+		}
+	}
+	return changed
 }
 
 // count finds out how many keys, such as groups, are stored in each internal topic of the view. For each topic, it asks
@@ -65,6 +88,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
+	c.confirmed = reads.IsForList(ctx)
 	// servesMadeUpKey reports whether a broker accepted one of the made-up keys that i.Keys has just sent to test it. Call
 	// it only for the brokers that were passed to i.Keys. Other goroutines may still be writing the responses of the other
 	// brokers, so reading those would be a data race.

@@ -27,9 +27,9 @@ type Listing struct {
 	Began time.Time
 	Gaps  []Gap
 	// Incomplete is true if keys may be missing for one of three reasons. First, a broker failed to return its whole list
-	// (see [Keys.isCutShort]). Second, a selected partition has no leader to ask. Third, we may have asked the wrong
-	// brokers, because the Metadata may be stale or from another cluster. A missing ACL doesn't set this field, and shows
-	// only in Gaps.
+	// (see [Keys.isCutShort]). Second, a selected partition is unknown or has no leader to ask. Third, we may have asked
+	// the wrong brokers, because the Metadata may be stale or from another cluster. Keys that ACLs hide don't set this
+	// field, and show only in Gaps.
 	Incomplete bool
 
 	topic   *Topic

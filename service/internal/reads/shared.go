@@ -96,6 +96,9 @@ type listKey struct{}
 // calls' results against a separate limit, so that those calls aren't blocked.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
+// IsForList reports whether [ForList] has marked ctx.
+func IsForList(ctx context.Context) bool { return ctx.Value(listKey{}) != nil }
+
 // Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the
 // given [Reader]. It never uses a request that started earlier than notBefore, which is usually the start of the calling
 // RPC. Callers must not modify the value, because other calls may have it too.
@@ -105,7 +108,7 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, notBefore time.Time, rea
 		id ID
 	}
 
-	isList := ctx.Value(listKey{}) != nil
+	isList := IsForList(ctx)
 	// List calls may keep their large results for a long time, which can delay new reads. Send other calls to s.bypass, so
 	// that they avoid this delay.
 	if !isList && s.heldByLists(id) {
