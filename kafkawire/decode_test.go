@@ -91,7 +91,7 @@ func TestDecoderToleratesUnexpectedNullsAndUnusedFields(t *testing.T) {
 		"tagged fields in every struct": {&FindCoordinatorResponse{}, &FindCoordinatorResponse{Coordinators: []Coordinator{missing, missing}}, 4,
 			"00000000 03 01 ffffffff 01 ffffffff 000f 01 01 00 03 616263  01 ffffffff 01 ffffffff 000f 01 02 05 00 8001 01 61  01 09 01 ff"},
 		"unknown key type": {&FindCoordinatorRequest{}, &FindCoordinatorRequest{KeyType: 9, Keys: []string{"g"}}, 1, "0001 67 09"},
-		"features of the broker": {&APIVersionsResponse{}, &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyFindCoordinator, 0, 6}}}, 3,
+		"features of the broker": {&APIVersionsResponse{}, &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyFindCoordinator, 0, 6}}, FinalizedFeaturesEpoch: 1}, 3,
 			"0000 02 000a00000006 01 00 01 ff 00000000 02 00 03 010203 01 08 0000000000000001"},
 		"overlong varint":                    {&SaslAuthenticateRequest{}, &SaslAuthenticateRequest{AuthBytes: []byte("a")}, 2, "8280808000 61 00"},
 		"null mechanisms":                    {&SaslHandshakeResponse{}, &SaslHandshakeResponse{ErrorCode: ErrIllegalSaslState}, 1, "0022 ffffffff"},

@@ -207,6 +207,9 @@ func (g generator) apiVersionsResponse(v Version) *APIVersionsResponse {
 	if v >= 1 {
 		m.ThrottleMillis = g.int32()
 	}
+	if v >= 3 && g.bool() {
+		m.FinalizedFeaturesEpoch = g.Int64()
+	}
 	return m
 }
 
@@ -422,6 +425,9 @@ func toKmsg(m Request, v Version) kmsgMessage {
 	case *APIVersionsResponse:
 		k := kmsg.NewPtrApiVersionsResponse()
 		k.ErrorCode, k.ThrottleMillis = int16(m.ErrorCode), m.ThrottleMillis
+		if m.FinalizedFeaturesEpoch != 0 {
+			k.FinalizedFeaturesEpoch = m.FinalizedFeaturesEpoch
+		}
 		for _, a := range m.APIs {
 			row := kmsg.NewApiVersionsResponseApiKey()
 			row.ApiKey, row.MinVersion, row.MaxVersion = int16(a.Key), int16(a.Min), int16(a.Max)
@@ -883,6 +889,7 @@ func fromKmsg(k kmsgMessage, v Version) Request {
 		return &APIVersionsRequest{k.ClientSoftwareName, k.ClientSoftwareVersion, k.ClusterID, k.NodeID}
 	case *kmsg.ApiVersionsResponse:
 		m := &APIVersionsResponse{ErrorCode: ErrorCode(k.ErrorCode), ThrottleMillis: k.ThrottleMillis}
+		m.FinalizedFeaturesEpoch = max(0, k.FinalizedFeaturesEpoch)
 		for _, a := range k.ApiKeys {
 			m.APIs = append(m.APIs, APIVersionRange{APIKey(a.ApiKey), Version(a.MinVersion), Version(a.MaxVersion)})
 		}

@@ -192,3 +192,21 @@ func TestVersionNegotiationFailsIfTheBrokerLacksTheAPI(t *testing.T) {
 	_, err := Negotiate(Supported(APIKeySaslHandshake), got)
 	require.ErrorIs(t, err, ErrNoCommonVersion)
 }
+
+func TestFinalizedFeaturesEpochIsFoundAmongOtherTaggedFields(t *testing.T) {
+	empty, err := new(APIVersionsResponse).Encode(nil, 3)
+	require.NoError(t, err)
+
+	for name, c := range map[string]struct {
+		tags string
+		want int64
+	}{
+		"absent":               {"\x00", 0},
+		"between other fields": {"\x03" + "\x00\x01a" + "\x01\x08\x00\x00\x00\x01\x00\x00\x00\x07" + "\x02\x08abcdefgh", 1<<32 + 7},
+		"too short":            {"\x01" + "\x01\x04\x00\x00\x00\x07", 0},
+	} {
+		var got APIVersionsResponse
+		require.NoError(t, got.Decode(withTags(empty, c.tags), 3), name)
+		require.Equal(t, c.want, got.FinalizedFeaturesEpoch, name)
+	}
+}
