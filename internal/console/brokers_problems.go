@@ -100,7 +100,8 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
-			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: "If this persists, check the network between the broker and the controllers."})
+			advice := cmp.Or(row.health.GetAdvice(), "If this persists, check the network between the broker and the controllers.")
+			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: advice})
 		case row.State == stateStarting:
 			list = append(list, notice{Tone: warn, Lead: brokersAre([]int32{row.Node}, "running, but not serving"), Text: "Wait until it has finished starting or shutting down, and watch its log."})
 		case row.running != nil:

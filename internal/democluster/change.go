@@ -28,6 +28,7 @@ func (c *Cluster) Report(change func(*Layout)) {
 // applyLayout recomputes the partition leaders, the coordinators and the broker list from the layout. The caller holds
 // c.mu.
 func (c *Cluster) applyLayout() {
+	c.updateStale()
 	c.topics = c.layout.topics()
 	c.placeKeys()
 

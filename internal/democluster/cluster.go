@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -36,6 +37,9 @@ type Cluster struct {
 	groups       map[int32][]kafkawire.ListedGroup
 	transactions map[int32][]kafkawire.ListedTransaction
 
+	started time.Time
+	stale   map[int32]staleBroker // by node id
+
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
 	work sync.WaitGroup
@@ -52,7 +56,7 @@ func Start(layout Layout) (*Cluster, error) {
 	}
 
 	ctx, stop := context.WithCancel(context.Background())
-	c := &Cluster{layout: layout, topics: layout.topics(), ctx: ctx, stop: stop}
+	c := &Cluster{layout: layout, topics: layout.topics(), started: time.Now(), ctx: ctx, stop: stop}
 	c.placeKeys()
 	c.byName = map[string]Topic{}
 	for _, topic := range layout.Topics {
@@ -81,6 +85,7 @@ func Start(layout Layout) (*Cluster, error) {
 		c.listed = append(c.listed, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
 	}
 
+	c.updateStale()
 	for _, broker := range c.listed {
 		p := &port{broker: broker}
 		c.ports = append(c.ports, p)
@@ -137,7 +142,7 @@ func (c *Cluster) exchange(node int32, conn net.Conn) error {
 	}
 
 	c.mu.RLock()
-	resp, err := c.respond(node, key, header.Version, body)
+	resp, err := c.asSeenBy(node, key).respond(node, key, header.Version, body)
 	c.mu.RUnlock()
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ var errUnsupported = errors.New("the demo cluster does not support this request"
 func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version, body []byte) (kafkawire.Response, error) {
 	switch key {
 	case kafkawire.APIKeyAPIVersions:
-		return apiVersions(), nil
+		return apiVersions(c.appliedOffset(node)), nil
 	case kafkawire.APIKeyMetadata:
 		return decoded(body, v, new(kafkawire.MetadataRequest), c.metadata)
 	case kafkawire.APIKeyFindCoordinator:
@@ -78,8 +78,8 @@ func decoded[Request kafkawire.Request, Response any](body []byte, v kafkawire.V
 	return respond(req), nil
 }
 
-func apiVersions() kafkawire.Response {
-	resp := new(kafkawire.APIVersionsResponse)
+func apiVersions(appliedOffset int64) kafkawire.Response {
+	resp := &kafkawire.APIVersionsResponse{FinalizedFeaturesEpoch: appliedOffset}
 	for _, key := range []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListGroups, kafkawire.APIKeyAPIVersions,
 		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,

@@ -22,6 +22,7 @@ func sickScenes() map[string]Layout {
 		"unheard-topic":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: missTopic(scratch.Name)},
 		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
 		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{2, 3}, Alter: addObserver(1, false)},
+		"stale":              {Brokers: 3, Groups: groups, Topics: []Topic{Orders}, Stale: []int32{3}},
 		"migration":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
 		"zookeeper":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNotController)},
 		"migration-frozen":   {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},

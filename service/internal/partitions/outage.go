@@ -184,28 +184,6 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If a running broker
-// keeps up but is missing from Metadata, the network is not to blame, because the broker can reach the controllers. It has
-// probably just been unfenced, and the other brokers haven't learned of that yet.
-func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
-
-// CutOffClause returns a clause such as "broker 3 is cut off from the controllers".
-func (e *Evidence) CutOffClause(nodes []int32) string {
-	if e.HearsAll(nodes) {
-		return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " missing from the other brokers' metadata"
-	}
-	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers"
-}
-
-// CutOffAdvice returns the advice that goes with CutOffClause.
-func (e *Evidence) CutOffAdvice(nodes []int32) string {
-	network := "the network between " + english.Brokers(nodes) + " and the controllers."
-	if e.HearsAll(nodes) {
-		return "Try again in a few seconds, because " + english.Brokers(nodes) + " may just be joining or leaving the cluster. If this persists, check " + network
-	}
-	return "Check " + network
-}
-
 // FrozenClause returns a clause that names what is down, either ZooKeeper or the controller quorum. Use it only if
 // e.Frozen is set.
 func (e *Evidence) FrozenClause() string {

@@ -93,7 +93,9 @@ func brokerCutOff(s *Stop) *Reason {
 	r.Advice = r.action
 	r.Message = r.cause
 
-	if !s.facts.Evidence.HearsAll(nodes) {
+	if stale := s.facts.Evidence.Stale(nodes); stale != nil {
+		r.effects = []string{"writes and commits can fail, because " + english.Brokers(stale) + " may not know the current leaders"}
+	} else if !s.facts.Evidence.HearsAll(nodes) {
 		r.Message = english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " cut off from the controllers"
 		r.effects = []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but no longer gets", " are still running, but no longer get") + " metadata updates"}
 	}
