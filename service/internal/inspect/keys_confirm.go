@@ -16,20 +16,23 @@ import (
 var leadersMoved = Cause{Text: "leaders were moving while it listed them; try again"}
 
 // confirmList checks that a broker still serves its partitions, now that its list has arrived. If it doesn't, or if the
-// check fails, confirmList sets k.Incomplete.
+// check fails, confirmList sets k.Incomplete. If the broker can't be probed, confirmList checks only that it still leads
+// its partitions, or leaves that to [Inspector.confirmOldBrokers].
 func (i *Inspector) confirmList(ctx context.Context, view *View, topic *Topic, k *Keys) {
-	isTooOld := topic.partitionsWithResponse(k.Node, partitions.CannotTell) != nil
-	if k.isCutShort() || isTooOld {
-		return
+	cannotProbe := k.probeDenied || topic.partitionsWithResponse(k.Node, partitions.CannotTell) != nil
+	switch {
+	case k.isCutShort():
+	case cannotProbe && view.version < internalTopicsByName:
+		k.unconfirmed = true
+	case cannotProbe:
+		now, err := askNode(ctx, i.cluster, k.Node, topic.readAgain)
+		k.checkLeaders(topic, now, err)
+	case k.Incomplete == Cause{}:
+		i.confirmByProbe(ctx, view, topic, k)
 	}
-	if k.probeDenied {
-		i.confirmByMetadata(ctx, view, topic, k)
-		return
-	}
-	if k.Incomplete != (Cause{}) {
-		return
-	}
+}
 
+func (i *Inspector) confirmByProbe(ctx context.Context, view *View, topic *Topic, k *Keys) {
 	why, refusedAtFirst := i.askLeader(ctx, view, topic, k.Node)
 	k.checkServing(topic, why, false)
 	if refusedAtFirst && k.Incomplete == (Cause{}) {
@@ -37,33 +40,42 @@ func (i *Inspector) confirmList(ctx context.Context, view *View, topic *Topic, k
 	}
 }
 
-// confirmByMetadata checks that a broker still leads its partitions, for when ACLs deny the better check of whether it
-// serves them. It skips old Kafka versions, where each broker would have to return all topics.
-func (i *Inspector) confirmByMetadata(ctx context.Context, view *View, topic *Topic, k *Keys) {
-	if view.version < internalTopicsByName {
+// confirmOldBrokers checks that the brokers with unconfirmed lists still lead their partitions. It reads Metadata only
+// once for all of them, because before Kafka 2.8 the response has all topics.
+func (i *Inspector) confirmOldBrokers(ctx context.Context, view *View, topic *Topic, all []Keys) {
+	if !hasUnconfirmed(all) {
 		return
 	}
 
-	types := []kafkawire.KeyType{topic.KeyType}
-	m, err := askNode(ctx, i.cluster, k.Node, func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
-		return sendMetadata(ctx, lease, internalTopicsRequest(lease, types))
-	})
-	if err != nil {
-		k.Incomplete = Cause{Text: reason(err)}
-		return
-	}
-
-	own := &newView(m, types).Topics[0]
-	if !slices.Equal(own.ledBy(k.Node), topic.ledBy(k.Node)) {
-		k.Incomplete = leadersMoved
+	now, err := askAny(ctx, i.cluster, view.sources(), topic.readAgain)
+	for n := range all {
+		if all[n].unconfirmed {
+			all[n].checkLeaders(topic, now, err)
+		}
 	}
 }
 
-// skipsPartition reports whether a broker leads a partition of which its list has no key.
-func (t *Topic) skipsPartition(node int32, list []Key) bool {
-	listed := map[int32]bool{}
-	for _, key := range list {
-		listed[partitions.Of(t.KeyType, key.ID, t.Size())] = true
+func hasUnconfirmed(all []Keys) bool {
+	return slices.ContainsFunc(all, func(k Keys) bool { return k.unconfirmed })
+}
+
+// readAgain returns the topic's current Metadata. Unlike [readTopic], it doesn't ask for coordsvc's permissions, which
+// could make the broker log a denial.
+func (t *Topic) readAgain(ctx context.Context, lease *pool.Lease) (*Topic, error) {
+	types := []kafkawire.KeyType{t.KeyType}
+	m, err := sendMetadata(ctx, lease, internalTopicsRequest(lease, types))
+	if err != nil {
+		return nil, err
 	}
-	return slices.ContainsFunc(t.ledBy(node), func(index int32) bool { return !listed[index] })
+	return &newView(m, types).Topics[0], nil
+}
+
+// checkLeaders sets k.Incomplete if the broker has gained or lost a partition, or if the topic could not be read again.
+func (k *Keys) checkLeaders(before, now *Topic, readErr error) {
+	switch {
+	case readErr != nil:
+		k.Incomplete = Cause{Text: reason(readErr)}
+	case !slices.Equal(before.ledBy(k.Node), now.ledBy(k.Node)):
+		k.Incomplete = leadersMoved
+	}
 }

@@ -88,7 +88,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	c.confirmed = reads.IsForList(ctx)
+	c.confirmed = reads.IsForList(ctx) && !hasUnconfirmed(all)
 	// servesMadeUpKey reports whether a broker accepted one of the made-up keys that i.Keys has just sent to test it. Call
 	// it only for the brokers that were passed to i.Keys. Other goroutines may still be writing the responses of the other
 	// brokers, so reading those would be a data race.
