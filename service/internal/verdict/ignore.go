@@ -74,9 +74,11 @@ func (s *Stop) noteIndispensable(p *placement) {
 }
 
 // abandoned returns the brokers that may stay down, so the advice doesn't suggest starting them. These are the brokers in
-// --ignore-broker, minus those that a leaderless partition still needs (s.indispensable).
+// --ignore-broker, minus those that a leaderless partition still needs (s.indispensable). A broker that is behind in
+// applying metadata can't be ignored either, because Kafka still elects it as a leader, and it would never take over.
 func (s *Stop) abandoned() partitions.Nodes {
-	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
+	stale := s.facts.Evidence.Stale(s.IgnoreBrokers)
+	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable).Without(stale)
 }
 
 // ignoreWarnings warns if an --ignore flag doesn't apply, or if it hides a failure that coordsvc knows about.

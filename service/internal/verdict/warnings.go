@@ -137,9 +137,12 @@ func (s *Stop) unusedPatterns() (list []string) {
 func (j *Judge) ignoredBrokerWarnings() (list []string) {
 	for _, node := range distinct(j.IgnoreBrokers) {
 		known := j.facts.IsBroker(node) || slices.Contains(j.facts.Quorum.Voters, node)
-		if j.runs(node) {
+		switch {
+		case j.broker(node).Stale:
+			list = append(list, fmt.Sprintf("--ignore-broker doesn't cover the stale metadata of broker %d, because Kafka can elect that broker as long as it is running.", node))
+		case j.runs(node):
 			list = append(list, fmt.Sprintf("Broker %d is running, but --ignore-broker excludes it from the check.", node))
-		} else if !known {
+		case !known:
 			list = append(list, fmt.Sprintf("The ignored broker %d has no replica that coordsvc can see.", node))
 		}
 	}
