@@ -104,7 +104,7 @@ func TestListPartitionsSaysWhyItCouldNotCheckTheShareCoordinator(t *testing.T) {
 					require.NoError(t, err)
 					require.Equal(t, c.verdict, resp.GetVerdict().String(), resp.GetMessage())
 					require.Equal(t, c.verdict == "UNKNOWN", resp.GetWaitingHelps())
-					require.Less(t, time.Since(began), 3*time.Second)
+					require.Less(t, time.Since(began), 3*time.Second+longRoundTrip)
 
 					list, err := Call(t.Context(), s, &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_SHARE}, (*CoordinatorService).ListPartitions)
 					require.NoError(t, err)

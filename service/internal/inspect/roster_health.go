@@ -30,6 +30,7 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	isSuspect := func(node int32) bool { return connections[node] == pool.BrokerSuspect }
 	view, err := i.currentView(ctx, viewPlan{
 		quorum:          quorumIfQuick,
+		skipOffsets:     true,
 		rollWait:        quickQuorum,
 		mayAsk:          func(node int32) bool { return connections[node] == pool.BrokerUp || isSuspect(node) },
 		relevantBrokers: func(view *View) partitions.Nodes { return view.Brokers.Where(isSuspect) },
