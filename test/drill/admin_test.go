@@ -48,15 +48,15 @@ func errorUnless(done *kerr.Error, code int16) error {
 	return kerr.ErrorForCode(code)
 }
 
-// createTopic creates a topic. Partitions 0 to 2 go into each broker's first log directory, and partitions 3 to 5 into
-// the second.
-func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
+// chooseDisks tells the brokers where to store a topic that doesn't exist yet. Partitions 0 to 2 go into each broker's
+// first log directory, and partitions 3 to 5 into the second.
+func (c *cluster) chooseDisks(name string) error {
 	for _, b := range c.Brokers() {
 		// Ask the broker to move the partitions to these directories. It returns an error because the topic doesn't exist
 		// yet, but it remembers the directories and later creates the partitions there.
 		request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 		for index, onDisk := range [][]int32{{0, 1, 2}, {3, 4, 5}} {
-			topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.name, Partitions: onDisk}}
+			topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: onDisk}}
 			request.Dirs = append(request.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: disk(b, int32(index)), Topics: topics})
 		}
 		err := eventually(changeTimeout, func() error {
@@ -66,6 +66,14 @@ func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// createTopic creates a topic, and spreads its partitions over all brokers and disks.
+func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
+	if err := c.chooseDisks(t.name); err != nil {
+		return err
 	}
 
 	wanted := kmsg.CreateTopicsRequestTopic{Topic: t.name, NumPartitions: -1, ReplicationFactor: -1}

@@ -25,6 +25,7 @@ const (
 	checkControllers
 	checkZooKeeper
 	askLonger
+	checkDisks // wait for a broker to apply metadata, and check its disks if it doesn't
 )
 
 var remedyPatterns = map[remedy]*regexp.Regexp{
@@ -37,7 +38,11 @@ var remedyPatterns = map[remedy]*regexp.Regexp{
 	askLonger:        regexp.MustCompile(`^Try again with a longer --timeout`),
 }
 
-var namedBrokers = regexp.MustCompile(brokerList)
+var (
+	namedBrokers = regexp.MustCompile(brokerList)
+	// diskAdvice matches the only step that takes two sentences.
+	diskAdvice = regexp.MustCompile(`^Wait a minute, because [^.]*\. If this persists, check the server logs? and the disks of ` + brokerList)
+)
 
 // A step is one sentence of coordsvc's advice, such as "Start broker 2", parsed into an action and broker ids.
 type step struct {
@@ -47,6 +52,9 @@ type step struct {
 }
 
 func firstStepOf(advice string) step {
+	if text := diskAdvice.FindString(advice); text != "" {
+		return step{text: text, remedy: checkDisks, brokers: brokersIn(diskAdvice, text)}
+	}
 	text, _, _ := strings.Cut(advice, ". ")
 	s := step{text: strings.TrimSuffix(text, "."), brokers: brokersIn(namedBrokers, text)}
 	for remedy, pattern := range remedyPatterns {
@@ -78,6 +86,10 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	case awaitStart:
 		if i := slices.IndexFunc(s.brokers, func(id int32) bool { return !r.isStarting(id) }); i >= 0 {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
+		}
+	case checkDisks:
+		if i := slices.IndexFunc(s.brokers, func(id int32) bool { return !r.isStalled(id) }); i >= 0 {
+			return fmt.Sprintf("broker %d is not hung on a disk", s.brokers[i])
 		}
 	case checkControllers:
 		// coordsvc learns about the quorum through a broker. Even a working quorum can look lost if that broker is cut off
@@ -132,7 +144,7 @@ func (r *round) objectionToRestart(ids []int32, b diagnosis) string {
 // hasOneRemedy reports whether the injected faults leave no doubt about what an operator should do first. For example, if
 // the dedicated controller is dead, the operator must start it.
 func (s state) hasOneRemedy() bool {
-	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
+	return s.has(killController, startSlowly, suspendHandlers, stallMetadata, slowBroker)
 }
 
 // requireRemedy checks the first step in the advice of is-whole. The step must be the right one for the injected fault,
@@ -157,6 +169,9 @@ func (r *round) requireRemedy(b diagnosis) {
 	case len(r.starting) > 0:
 		helps = first == awaitStart || first == startBrokers && r.usesZooKeeper()
 		need = "wait for the broker that is starting"
+	case len(r.stalled) > 0:
+		helps = first == checkDisks
+		need = "check the disks of the broker that has stopped applying metadata"
 	case len(r.stuck) > 0:
 		helps = first == restartBrokers || !r.knowsHang(b.by)
 		need = "restart the broker that is hung"
@@ -185,6 +200,7 @@ func TestAdviceTextIsParsedIntoAnActionAndBrokerIDs(t *testing.T) {
 		{"Check broker 2: if its other clients time out too, it is hung, so restart it.", restartBrokers, []int32{2}},
 		{"Try again with a longer --timeout. If that fails too, restart broker 2.", askLonger, nil},
 		{"Check the network between broker 1 and the controllers.", otherRemedy, []int32{1}},
+		{"Wait a minute, because it may be busy. If this persists, check the server log and the disks of broker 3.", checkDisks, []int32{3}},
 		{"", otherRemedy, nil},
 	} {
 		got := firstStepOf(test.advice)

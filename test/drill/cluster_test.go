@@ -51,7 +51,7 @@ type cluster struct {
 	login     login
 	dedicated bool // no broker is a controller
 	// outdated holds the brokers whose Metadata may be stale, and which the drill therefore doesn't trust.
-	// These brokers are down, starting, frozen or cut off. A quickly restarted or briefly paused broker also
+	// These brokers are down, starting, frozen, stalled or cut off. A quickly restarted or briefly paused broker also
 	// counts, until the drill repairs the fault.
 	outdated map[int32]bool
 	// stuck maps each broker whose request handlers are suspended to the function that resumes the handlers.

@@ -182,6 +182,7 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		hit := func(f fault) bool { return f.kind.hitsBroker() && f.broker == role }
 		switch {
 		case safe[b.ID] == "", r.down[b.ID], r.frozen[b.ID], r.isStarting(b.ID):
+		case r.isStalled(b.ID) && !r.stopsStalledBroker():
 		case slices.ContainsFunc(r.faults, hit):
 			faulty = append(faulty, b)
 		default:

@@ -103,10 +103,13 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 }
 
 // terminalBootstrap returns the bootstrap broker for the CLI commands that the drill runs. It prefers a broker that can't
-// reach the controllers or ZooKeeper, because such a broker's stale Metadata is most likely to mislead a command.
+// reach the controllers or ZooKeeper, or is stalled, because its stale Metadata is most likely to mislead a command.
 func (r *run) terminalBootstrap() *kafkatest.Broker {
 	if ids := r.cutOff(); len(ids) > 0 {
 		return r.Broker(ids[0])
+	}
+	for id := range r.stalled {
+		return r.Broker(id)
 	}
 	return r.upToDateBroker()
 }

@@ -32,11 +32,13 @@
 //   - Seeds that end in 1 or 4 break one broker, and tell coordsvc to ignore it. The topics usually keep enough
 //     in-sync replicas that a second broker can still stop safely.
 //   - Seeds that end in 2 kill the only dedicated controller, alone or with a broker.
+//   - Seeds that end in 3 make a KRaft broker stop applying metadata, as on a hung disk. The drill calls such a broker
+//     "stalled". Usually, leaders then move to it or to another broker. With ZooKeeper, these seeds act as if they ended in 0.
 //   - Seeds that end in 5 block a broker's request handlers. The service's metrics must reveal the fault within a
 //     minute.
 //   - Seeds that end in 6 make a broker answer OffsetFetch late, often while another broker is dead.
 //   - Seeds that end in 7 keep a broker busy loading its logs.
-//   - Seeds that end in 0 or 3 leave Kafka healthy. The drill either creates and reassigns topics, or disturbs
+//   - Seeds that end in 0 leave Kafka healthy. The drill either creates and reassigns topics, or disturbs
 //     coordsvc's connections. It may slow them down, reset them, drop them silently, or lose or delay responses.
 //
 // One seed in ten (half of those that end in 4 or 8) gets a transient fault in place of its scenario from the list above.
@@ -56,6 +58,7 @@
 //
 //   - The broker that a lookup returns must lead the key's partition, unless the lookup has a warning. This rule doesn't
 //     apply if the quorum is lost while a broker is cut off, because nobody can then tell whose Metadata is the newest.
+//     A lookup may also repeat what a stalled broker says, because lookups don't check for that fault.
 //   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
 //   - The drill stops one broker that coordsvc calls safe to stop. Writes that worked before must still work, and no
 //     record may be lost.
@@ -65,6 +68,7 @@
 //     or it is cut off or starting, and coordsvc can't tell that it is running.
 //   - All answers that name down brokers must name the same brokers, unless the call told coordsvc to ignore a broker.
 //   - If coordsvc says that a broker is starting, the broker must be loading its logs.
+//   - is-whole must name a stalled broker, and its advice must lead to that broker's disks.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that
 //     step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.

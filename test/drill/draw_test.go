@@ -37,12 +37,18 @@ func stateFromSeed(seed uint64) state {
 
 	// The last digit of the seed selects the scenario, so that any ten consecutive seeds cover every case of this switch.
 	switch seed % 10 {
-	case 0, 3:
+	case 0:
 		s.pickTrouble(random)
 	case 1, 4:
 		s.pickFaultThatAllowsStop(random)
 	case 2:
 		s.pickLostController(random)
+	case 3:
+		if s.usesZooKeeper() { // coordsvc can detect stalled metadata only with KRaft
+			s.pickTrouble(random)
+		} else {
+			s.pickStalledMetadata(random)
+		}
 	case 5:
 		s.pickStuckHandlers(random)
 	case 6:
@@ -153,6 +159,17 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
+// pickStalledMetadata picks a broker that stops applying metadata. Usually, leaders then move to that broker or to
+// another one.
+func (s *state) pickStalledMetadata(random *rand.Rand) {
+	roles := random.Perm(brokers)
+	s.faults = []fault{{kind: stallMetadata, broker: role(roles[0])}}
+	if random.IntN(4) > 0 {
+		s.faults = append(s.faults, fault{kind: moveLeaders, broker: role(oneOf(random, roles[0], roles[1]))})
+	}
+	s.leaveRoomForStop()
+}
+
 // pickSlowBroker picks a broker that answers OffsetFetch late. The drill checks that coordsvc doesn't advise restarting a
 // broker that is merely slow.
 func (s *state) pickSlowBroker(random *rand.Rand) {
@@ -215,7 +232,8 @@ func TestRandomFaultGeneratorProducesEveryKindOfFault(t *testing.T) {
 }
 
 // Any 60 consecutive seeds must cover these faults on every Kafka version: stuck request handlers, a slow broker, a slow
-// start, a quick restart and a brief pause. The seeds must also kill a dedicated controller on both KRaft versions.
+// start, a quick restart and a brief pause. The seeds must also kill a dedicated controller and stall a broker's metadata
+// on both KRaft versions.
 func TestRandomFaultsRegularlyIncludeHungSlowAndRestartedBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
@@ -228,11 +246,14 @@ func TestRandomFaultsRegularlyIncludeHungSlowAndRestartedBrokers(t *testing.T) {
 				seen[fmt.Sprint(slowBroker, s.release, s.has(kill))] = true
 			case s.has(startSlowly, quickRestart, briefPause):
 				seen[fmt.Sprint(s.faults[0].kind, s.release)] = true
+			case s.has(stallMetadata):
+				seen[fmt.Sprint(stallMetadata, s.release, s.stopsStalledBroker())] = true
 			case s.has(killController):
 				seen[fmt.Sprint(killController, s.release, s.has(kill))] = true
 			}
 		}
 		const withDedicatedController = 4
-		require.Len(t, seen, 7*len(releases)+withDedicatedController, "from seed %d", first)
+		const withStalledMetadata = 4
+		require.Len(t, seen, 7*len(releases)+withDedicatedController+withStalledMetadata, "from seed %d", first)
 	}
 }

@@ -43,6 +43,10 @@ func (r *run) apply(f fault) error {
 		return r.startSlowly(b)
 	case suspendHandlers:
 		return r.suspendHandlers(b)
+	case stallMetadata:
+		return r.stallMetadata(b)
+	case moveLeaders:
+		return r.moveLeaders(b)
 	case slowBroker:
 		for _, p := range r.proxies {
 			p.delayAll(f.api, f.delay)
@@ -99,7 +103,7 @@ func (r *run) remove(how kind, b *kafkatest.Broker) error {
 func (r *run) stop(b *kafkatest.Broker) {
 	grace := 15 * time.Second
 	if r.outdated[b.ID] {
-		grace = time.Second // a broker that is cut off can't complete a controlled shutdown
+		grace = time.Second // a broker that is cut off or stalled can't complete a controlled shutdown
 	}
 	if r.isStuck(b.ID) {
 		grace = 3 * time.Second // the broker gives up its partitions, but then waits forever for its handlers
@@ -108,6 +112,7 @@ func (r *run) stop(b *kafkatest.Broker) {
 	_ = r.resumeHandlers(b.ID) // the broker has exited, so this only disconnects the debugger that suspended its handlers
 	r.outdated[b.ID] = true
 	r.down[b.ID] = true
+	_ = r.resumeMetadata(b.ID) // if this cleanup fails, so does the next start
 }
 
 // startSlowly restarts a broker, and keeps it in the log-loading phase until the function in r.starting is called.

@@ -12,13 +12,15 @@ import (
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
 // canFollow reports whether the drill can carry out this step of coordsvc's advice. The step must start or restart nodes,
-// or let a broker finish starting. Also, each injected fault must be simple enough to repair with a single action.
+// let a broker finish starting, or repair a hung disk. Also, each injected fault must be simple enough to repair with a
+// single action.
 func (r *run) canFollow(advisedStep step) bool {
 	// A single action, such as starting a broker, can repair each of these faults.
-	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
+	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, stallMetadata, moveLeaders, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
 	changesCluster := !slices.Contains([]remedy{otherRemedy, checkZooKeeper, askLonger}, advisedStep.remedy)
-	return changesCluster && !hasOtherFault
+	obsolete := advisedStep.remedy == checkDisks && len(r.stalled) == 0 // the drill has stopped the stalled broker
+	return changesCluster && !hasOtherFault && !obsolete
 }
 
 // follow carries out the first step that the service has advised in its answer to is-whole. If the step fails or does
@@ -50,11 +52,13 @@ func (r *run) follow(s step) error {
 	return nil
 }
 
-// carryOut starts or restarts the nodes that the step names, and waits until they are up.
+// carryOut starts, restarts or unblocks the nodes that the step names, and waits until they are up.
 func (r *run) carryOut(s step) error {
 	switch s.remedy {
 	case startControllers, checkControllers:
 		return r.restoreQuorum()
+	case checkDisks:
+		return r.resumeMetadata(s.brokers[0]) // the drill stalls only one broker
 	case restartBrokers:
 		for _, id := range s.brokers {
 			r.stop(r.Broker(id))

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
-// This file checks what coordsvc says about brokers that are running, but stuck, starting or slow.
+// This file checks what coordsvc says about brokers that are running, but stuck, stalled, starting or slow.
 
 // hangNoticeTime is how long the drill gives the service to report stuck request handlers. The service is designed to need
 // about half of this time.
@@ -47,9 +48,14 @@ func (r *round) objectionToHealth(id int32, by caller, health brokerHealth) stri
 	suspectsHang := health.State == "NOT_CHECKED" && hang.MatchString(health.Cause+" "+health.Advice)
 	reportsHang := health.State == "SILENT" || suspectsHang && !r.knowsHang(by)
 	reportsStart := health.State == "DOWN" && health.Starting
+	reportsStall := health.State == "CUT_OFF" && strings.Contains(health.Cause, "behind in applying metadata")
 	switch {
 	case r.isStuck(id) && !reportsHang:
 		return "has stuck request handlers"
+	case r.isStalled(id) && !reportsStall:
+		return "has stopped applying metadata"
+	case reportsStall && !r.outdated[id] && !r.quorumIsLost():
+		return "has current metadata"
 	case r.isKnownToBeStarting(id) && !reportsStart:
 		return "is loading its logs"
 	case health.Starting && !r.isStarting(id):

@@ -61,6 +61,7 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 			r.complain(about, result.Error)
 		case warning != "":
 			r.complain(about, warning)
+		case r.stalledBrokerNames(result.Coordinator.NodeID, p): // a plain lookup doesn't check for stalled metadata
 		case result.Coordinator.NodeID != r.found[p].leader && !undecidable:
 			r.disagree(about, "%s names broker %d without a warning, but a commit in %v %v", result.AnsweredBy, result.Coordinator.NodeID, p, r.found[p])
 		case by == service && r.down[result.Coordinator.NodeID]: // the lookup command doesn't contact the coordinator

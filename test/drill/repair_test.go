@@ -23,6 +23,11 @@ func (r *run) repair() error {
 			return err
 		}
 	}
+	for id := range r.stalled {
+		if err := r.resumeMetadata(id); err != nil {
+			return err
+		}
+	}
 
 	var starts errgroup.Group // a broker needs a controller quorum to start, so start all brokers concurrently
 	for id := range r.frozen {

@@ -29,6 +29,7 @@ type run struct {
 	down               map[int32]bool
 	frozen             map[int32]bool
 	starting           map[int32]func(context.Context) error // each function lets a broker finish starting
+	stalled            map[int32]func() error                // each function lets a broker apply metadata again
 	controllerIsDown   bool                                  // the dedicated controller is down
 	stuckSince         time.Time
 	mustKnowHang       bool // the service has had enough time to notice stuck request handlers
@@ -45,6 +46,7 @@ type run struct {
 func play(s state, c *cluster, p *program, result *result) error {
 	r := &run{state: s, cluster: c, result: result, program: p, down: map[int32]bool{}, frozen: map[int32]bool{}}
 	r.starting = map[int32]func(context.Context) error{}
+	r.stalled = map[int32]func() error{}
 	r.witness = &witness{cluster: c, topics: s.topics, acknowledged: map[topicPartition][]string{}}
 	if err := r.prepare(); err != nil {
 		return fmt.Errorf("prepare the cluster: %w", err)

@@ -42,6 +42,8 @@ const (
 	quickRestart
 	briefPause
 	suspendHandlers
+	stallMetadata
+	moveLeaders // makes a broker the leader of more partitions, which is harmless unless a broker is stalled
 	slowBroker
 	stopZooKeeper
 	freezeZooKeeper
@@ -57,13 +59,14 @@ const (
 var kindNames = [kinds]string{
 	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "kill the dedicated controller",
 	"stop", "kill", "freeze", "cut from the controllers", "cut from all nodes", "a slow start", "a quick restart", "a brief pause",
-	"stuck request handlers", "a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "silently drop connections",
+	"stuck request handlers", "stalled metadata", "move leaders",
+	"a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "silently drop connections",
 	"a slow link", "lose a response", "delay a response", "cut a connection", "topic creation and reassignment",
 }
 
 func (k kind) String() string { return kindNames[k] }
 
-func (k kind) hitsBroker() bool { return k <= slowBroker && k != killController }
+func (k kind) hitsBroker() bool { return k <= slowBroker && k != killController && k != moveLeaders }
 
 func (k kind) hitsZooKeeper() bool { return k == stopZooKeeper || k == freezeZooKeeper }
 
@@ -88,6 +91,9 @@ func (f fault) String() string {
 	}
 	if f.kind == slowBroker {
 		return fmt.Sprintf("%v (%v, %v for %s)", f.kind, f.broker, f.delay, f.api.Name())
+	}
+	if f.kind == moveLeaders {
+		return fmt.Sprintf("%v (to %v)", f.kind, f.broker)
 	}
 	if !f.kind.hitsBroker() {
 		return f.kind.String()
@@ -133,6 +139,10 @@ func (s state) has(wanted ...kind) bool {
 // isTransient reports whether the fault is a quick restart or a brief pause. The drill polls coordsvc during such a
 // fault.
 func (s state) isTransient() bool { return s.has(quickRestart, briefPause) }
+
+// stopsStalledBroker reports whether the drill tests a SAFE answer for a broker that has stopped applying metadata. The
+// stop ends the fault, so the other half of the seeds keep the broker running, and follow coordsvc's advice instead.
+func (s state) stopsStalledBroker() bool { return s.inSecondHalf() }
 
 // kafkaIsHealthy reports whether Kafka itself is free of faults. Topic churn and faults in coordsvc's
 // connections don't count.

@@ -12,8 +12,11 @@ import (
 
 // isCutOff reports whether a broker is running, but cannot reach the controllers or ZooKeeper.
 func (r *run) isCutOff(id int32) bool {
-	return r.outdated[id] && !r.down[id] && !r.frozen[id] && !r.isStarting(id)
+	return r.outdated[id] && !r.down[id] && !r.frozen[id] && !r.isStarting(id) && !r.isStalled(id)
 }
+
+// isStalled reports whether a broker is running, but has stopped applying metadata.
+func (r *run) isStalled(id int32) bool { return r.stalled[id] != nil }
 
 // isStarting reports whether a broker is running, but still loading its logs.
 func (r *run) isStarting(id int32) bool { return r.starting[id] != nil }
@@ -51,7 +54,7 @@ func (r *run) quorumIsLost() bool {
 	if r.dedicated {
 		return r.controllerIsDown
 	}
-	lostVoters := len(r.outdated) - len(r.starting) // a starting node already votes while it loads its logs
+	lostVoters := len(r.outdated) - len(r.starting) - len(r.stalled) // a node votes even while its broker is starting or stalled
 	return lostVoters > brokers/2
 }
 
@@ -96,7 +99,7 @@ func (r *run) isListed(id int32) bool {
 // checkHealthy returns an error unless every broker is running, every replica is in sync, and every write works.
 func (r *run) checkHealthy(found survey) error {
 	if len(r.outdated) > 0 {
-		return fmt.Errorf("brokers %v are down, starting, frozen or cut off", slices.Sorted(maps.Keys(r.outdated)))
+		return fmt.Errorf("brokers %v are down, starting, frozen, stalled or cut off", slices.Sorted(maps.Keys(r.outdated)))
 	}
 	if r.controllerIsDown {
 		return errors.New("the dedicated controller is down")

@@ -39,4 +39,4 @@ func lockFile(path string) (unlock func(), err error) {
 
 func awaitPaused(int) error { return nil }
 
-func makePipe(string) error { return errors.New("a slow start needs Linux") }
+func makePipe(string) error { return errors.New("blocking a broker on a named pipe needs Linux") }

@@ -327,6 +327,9 @@ func (c *Cluster) Brokers() []*Broker { return c.brokers }
 // Broker returns the broker with the given id. The first id is 1.
 func (c *Cluster) Broker(id int32) *Broker { return c.brokers[id-1] }
 
+// UsesKRaft reports whether the cluster uses KRaft rather than ZooKeeper.
+func (c *Cluster) UsesKRaft() bool { return c.kraft }
+
 // Dir returns the directory with the data and the logs, such as broker-1/log, controller-8/log and zookeeper/log.
 func (c *Cluster) Dir() string { return c.dir }
 

@@ -55,6 +55,11 @@ func (b *Broker) startUntilReading(ctx context.Context, path string) (pipe *os.F
 	if err := b.start(ctx); err != nil {
 		return nil, err
 	}
+	return b.awaitReading(ctx, path)
+}
+
+// awaitReading returns the writing end of a named pipe once the broker has opened the pipe.
+func (b *Broker) awaitReading(ctx context.Context, path string) (pipe *os.File, err error) {
 	b.mu.Lock()
 	p := b.process
 	b.mu.Unlock()
