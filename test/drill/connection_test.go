@@ -129,7 +129,7 @@ func (r *run) timeout(by caller) string {
 		return "10s" // coordsvc must replace its connections first
 	case by == terminal && r.has(slowLink):
 		return "15s" // a command must connect and log in first
-	case r.kafkaIsHealthy(), by == terminal && r.has(suspendHandlers):
+	case r.kafkaIsHealthy(), r.has(stallMetadata), by == terminal && r.has(suspendHandlers):
 		return "5s" // the default
 	default:
 		return "4s"

@@ -31,6 +31,7 @@ var fixedSeeds = []uint64{
 	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
 	48,  // 4.4.0: a damaged partition, and a broker that is cut off
 	45,  // 4.4.0: stuck request handlers, with TLS and SCRAM
+	3,   // 4.4.0: a broker that has stopped applying metadata, and is then elected leader
 	2,   // 4.4.0: a dedicated controller and a broker that are both dead
 	7,   // 3.9.2: a broker that is loading its logs
 	40,  // 3.9.2: a slow link with TLS and SCRAM
