@@ -23,7 +23,7 @@ import (
 )
 
 // keySet keeps the public keys of an OIDC issuer. It fetches them in the background: at startup, at regular intervals,
-// and when a token names an unknown key. Anybody can send such a token, so an unknown key starts a fetch only if
+// and when a token matches none of the keys. Anybody can send such a token, so it starts a fetch only if
 // keyTimes.cooldown has passed since the last fetch. While the issuer is down, the old keys stay in use.
 type keySet struct {
 	issuer     string
@@ -73,6 +73,9 @@ func newKeySet(issuer string, roots func() *x509.CertPool, times keyTimes) *keyS
 func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey, *RefusalError) {
 	key, known, refusal := s.lookup(header)
 	if known {
+		if refusal != nil {
+			s.requestFetch() // the issuer may have reused the key id for another algorithm
+		}
 		return key, refusal
 	}
 
