@@ -73,3 +73,24 @@ func TestUnencryptedTokenWarningMentionsTheHTTPProxy(t *testing.T) {
 		}
 	})
 }
+
+func TestCommandsWarnAboutLostTLSOnlyForTheClustersThatTheyUse(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		const settings = "kafka: {brokers: 'SASL_SSL://%[1]s', sasl: {username: u, password: p}}\nclusters: {b: {brokers: '%[1]s'}}"
+		address := n.freeAddress(t)
+		flags := " --kafka-sasl-mechanism=SCRAM-SHA-512 --config=" + consoletest.File(t, fmt.Sprintf(settings, address))
+
+		for command, want := range map[string]int{
+			"lookup orders --cluster=b":                1,
+			"lookup orders --kafka-brokers=" + address: 1,
+			"clusters":                      1,
+			"config":                        1,
+			"config --terminal --cluster=b": 1,
+			"lookup orders":                 0,
+			"lookup orders --cluster=b --server=http://" + address: 0,
+		} {
+			got := n.coordsvc(t, strings.Fields(command+flags)...)
+			require.Equal(t, want, strings.Count(got.err, "the login is unencrypted"), "%s: %s", command, got.err)
+		}
+	})
+}

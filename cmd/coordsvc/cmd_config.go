@@ -101,6 +101,8 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 			return err
 		}
 		api.Close()
+	} else {
+		t.warnIfTLSIsLost(inv)
 	}
 	fmt.Fprintf(inv.err, "Commands connect to %s.\n", displayText(t.String()))
 	return nil
