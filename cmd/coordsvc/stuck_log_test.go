@@ -9,18 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/app"
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
-
-// The tests in this file run in real time, not under synctest. While the log output is blocked, API calls wait for the
-// logger's mutex, and synctest's clock doesn't advance while a goroutine is blocked on a mutex.
-
-func realTimeNetwork() network {
-	memory := kafkatest.NewNetwork()
-	return network{app.Network{Dial: memory.DialContext, Listen: memory.Listen}, memory}
-}
 
 // startWithStuckLog starts a command whose standard error is a pipe that nobody reads.
 func (n network) startWithStuckLog(t *testing.T, args ...string) *backgroundCommand {
@@ -39,41 +28,39 @@ func (n network) startWithStuckLog(t *testing.T, args ...string) *backgroundComm
 }
 
 func TestServiceStillRespondsAndShutsDownWhenItsLogOutputIsBlocked(t *testing.T) {
-	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		rest := n.freeAddress(t)
+		admin := n.freeAddress(t)
+		service := n.startWithStuckLog(t, "serve", s.brokers, "--http-address", rest, "--admin-address", admin, "--grpc-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 
-	n := realTimeNetwork()
-	s := n.startStage(t, "staging")
-	rest := n.freeAddress(t)
-	admin := n.freeAddress(t)
-	service := n.startWithStuckLog(t, "serve", s.brokers, "--http-address", rest, "--admin-address", admin, "--grpc-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+		client := n.httpClient()
+		client.Timeout = time.Minute
+		isOK := func(url string) bool {
+			response, err := client.Get("http://" + url)
+			if err != nil {
+				return false
+			}
+			defer response.Body.Close()
 
-	client := n.httpClient()
-	client.Timeout = time.Minute
-	isOK := func(url string) bool {
-		response, err := client.Get("http://" + url)
-		if err != nil {
-			return false
+			return response.StatusCode == http.StatusOK
 		}
-		defer response.Body.Close()
+		require.Eventually(t, func() bool { return isOK(admin + "/readyz") }, time.Minute, 10*time.Millisecond)
 
-		return response.StatusCode == http.StatusOK
-	}
-	require.Eventually(t, func() bool { return isOK(admin + "/readyz") }, time.Minute, 10*time.Millisecond)
+		for range 500 {
+			require.True(t, isOK(rest+"/v1/coordinators?keys=orders&timeout=30s"))
+		}
 
-	for range 500 { // more log lines than the logger can buffer
-		require.True(t, isOK(rest+"/v1/coordinators?keys=orders&timeout=30s"))
-	}
-
-	require.True(t, isOK(admin+"/metrics"))
-	require.Equal(t, exitOK, service.end(t))
+		require.True(t, isOK(admin+"/metrics"))
+		require.Equal(t, exitOK, service.end(t))
+	})
 }
 
 func TestServiceThatFailsToStartExitsEvenWhenItsLogOutputIsBlocked(t *testing.T) {
-	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		taken := n.listen(t).Addr().String()
+		service := n.startWithStuckLog(t, "serve", "--kafka-brokers", n.freeAddress(t), "--grpc-address", taken)
 
-	n := realTimeNetwork()
-	taken := n.listen(t).Addr().String()
-	service := n.startWithStuckLog(t, "serve", "--kafka-brokers", n.freeAddress(t), "--grpc-address", taken)
-
-	require.Equal(t, exitFailed, service.end(t))
+		require.Equal(t, exitFailed, service.end(t))
+	})
 }
