@@ -22,14 +22,38 @@ type fileVersion struct {
 	size     int64
 }
 
-func versions() [2]fileVersion {
-	var all [2]fileVersion
-	for i, path := range settingsFiles() {
+// watchedFiles returns the paths of the files that the SDK reads only when it loads its configuration.
+func watchedFiles() [3]string {
+	settings := settingsFiles()
+	return [3]string{settings[0], settings[1], os.Getenv("AWS_CA_BUNDLE")}
+}
+
+// fileVersions holds the version of each of the [watchedFiles].
+type fileVersions [3]fileVersion
+
+func versions() fileVersions {
+	var all fileVersions
+	for i, path := range watchedFiles() {
 		if info, err := os.Stat(path); err == nil {
 			all[i] = fileVersion{info.ModTime().UnixNano(), info.Size()}
 		}
 	}
 	return all
+}
+
+// missingSince returns the paths of the files that have disappeared, or nil if another file has a new version.
+func (v fileVersions) missingSince(before fileVersions) []string {
+	var missing []string
+	for i, path := range watchedFiles() {
+		switch v[i] {
+		case before[i]:
+		case fileVersion{}:
+			missing = append(missing, path)
+		default:
+			return nil
+		}
+	}
+	return missing
 }
 
 // maxFileSize limits each file that checkSizes checks, in bytes. It is enough for more than 10,000 profiles.
