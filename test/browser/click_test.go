@@ -140,6 +140,6 @@ func TestBackButtonReturnsToTheResultsOfALookupOf500Keys(t *testing.T) {
 	b.find500()
 	b.await(complete)
 	b.load(click(".key a"))
-	eval[bool](b, "!history.back()")
+	b.leave("history.back()")
 	b.await(`document.querySelectorAll(".key").length === 500`)
 }

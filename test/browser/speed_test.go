@@ -39,7 +39,7 @@ type loadTimes struct{ First, Whole float64 }
 
 // timed runs a script that navigates to another page, and returns that page's load times.
 func (b *tab) timed(script string) (times loadTimes) {
-	call(b, runtime.Evaluate, runtime.EvaluateParams{Expression: script})
+	b.leave(script)
 	select {
 	case report := <-b.reports:
 		require.NoError(b.t, json.Unmarshal([]byte(report), &times))

@@ -104,6 +104,16 @@ func (b *tab) load(steps ...action) {
 	require.NoError(b.t, err)
 }
 
+// leave runs a script that navigates to another page. The caller must wait for that page. The old page can be gone before
+// it has returned the script's result, and Chromium then reports an error although the script has run.
+func (b *tab) leave(script string) {
+	b.t.Helper()
+	_, err := chromedp.Call(b.ctx, runtime.Evaluate, runtime.EvaluateParams{Expression: script})
+	if err != nil {
+		require.ErrorContains(b.t, err, "navigated or closed")
+	}
+}
+
 func (b *tab) open(path string) { b.do(chromedp.Navigate(b.root + path)) }
 
 func click(selector string) action { return chromedp.Click(chromedp.CSS(selector)) }
