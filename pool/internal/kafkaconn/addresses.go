@@ -19,8 +19,10 @@ const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. If d.preferred
 // is among them, it comes first. That is normally the address that worked last time.
-func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
-	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
+func (d *Dialer) resolve(ctx context.Context) (addresses []string, err error) {
+	defer Recover(d.addr, &err)
+
+	addresses, err = dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {
 		return nil, d.dialError(ctx, err)
 	}
@@ -84,11 +86,7 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 // try negotiates with one address. It runs in its own goroutine, so it must recover from panics in the Config's functions.
 func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a attempt) {
 	a.index = index
-	defer func() {
-		if p := recover(); p != nil {
-			a.err = Panicked(d.addr, p)
-		}
-	}()
+	defer Recover(d.addr, &a.err)
 	began := time.Now()
 	n := negotiation{d: d, address: addresses[index], oneOfSeveral: len(addresses) > 1}
 	if a.conn, a.err = n.run(ctx); a.err == nil {
