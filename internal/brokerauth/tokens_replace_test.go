@@ -21,8 +21,8 @@ import (
 
 // hourlyEndpoint issues tokens whose expires_in is one hour, whatever their exp claim says.
 type hourlyEndpoint struct {
-	exp, issued atomic.Int64
-	isDown      atomic.Bool
+	exp, issued            atomic.Int64
+	isDown, omitsExpiresIn atomic.Bool
 }
 
 func (e *hourlyEndpoint) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
@@ -32,7 +32,11 @@ func (e *hourlyEndpoint) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	}
 	claims := fmt.Appendf(nil, `{"jti":"%d","exp":%d}`, e.issued.Add(1), e.exp.Load())
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "e30." + base64.RawURLEncoding.EncodeToString(claims) + ".", "expires_in": 3600})
+	response := map[string]any{"access_token": "e30." + base64.RawURLEncoding.EncodeToString(claims) + ".", "expires_in": 3600}
+	if e.omitsExpiresIn.Load() {
+		delete(response, "expires_in")
+	}
+	_ = json.NewEncoder(w).Encode(response)
 }
 
 // withHourlyEndpoint runs a test in simulated time. The endpoint runs outside it, because a listener would stop the clock.
@@ -109,5 +113,34 @@ func TestRejectedTokenStaysInUseUntilTheEndpointIsBack(t *testing.T) {
 		endpoint.isDown.Store(false)
 		time.Sleep(time.Second)
 		require.NotEqual(t, first, tokenOf(t, sasl))
+	})
+}
+
+// If our clock is hours ahead, every token seems to have expired, although the brokers accept it.
+func TestTokenThatArrivesExpiredOutlastsAnOutageUntilExpiresIn(t *testing.T) {
+	withHourlyEndpoint(t, func(t *testing.T, endpoint *hourlyEndpoint, sasl *pool.SASL) {
+		endpoint.exp.Store(time.Now().Add(-time.Hour).Unix())
+		first := tokenOf(t, sasl)
+		endpoint.isDown.Store(true)
+		time.Sleep(59 * time.Minute)
+		require.Equal(t, first, tokenOf(t, sasl))
+
+		time.Sleep(time.Minute)
+		_, err := sasl.Credential(t.Context())
+		require.Error(t, err)
+	})
+}
+
+func TestRejectedTokenWithoutALifetimeIsReplacedAtMostEveryFiveMinutes(t *testing.T) {
+	withHourlyEndpoint(t, func(t *testing.T, endpoint *hourlyEndpoint, sasl *pool.SASL) {
+		endpoint.omitsExpiresIn.Store(true)
+		for range 150 { // one login per broker
+			sasl.Rejected(tokenOf(t, sasl))
+		}
+		require.EqualValues(t, 2, endpoint.issued.Load())
+
+		time.Sleep(5 * time.Minute)
+		accepted := tokenOf(t, sasl)
+		require.NotEqual(t, accepted, tokenOf(t, sasl), "an accepted token may expire at any time, so it isn't reused")
 	})
 }
