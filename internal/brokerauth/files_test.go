@@ -84,3 +84,18 @@ func TestPlaceholdersAreResolvedFromTheContentsThatWereCompared(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "hunter2", client.Text("kafka.sasl.password-file"))
 }
+
+func TestOldUsernameNeverGetsTheNewUsersPasswordFromAPlaceholder(t *testing.T) {
+	f := newTestDir(t)
+	f.write("user", []byte("alice"))
+	f.write("password", []byte("hunter2"))
+	login := fmt.Appendf(nil, directoryProvider+plainLogin, "${dir:"+f.dir+":user}", "${dir:"+f.dir+":password}")
+	logger, log := newLog()
+	sasl, err := SASL(kafkaSettings(t, f.write("client.properties", login)), logger)
+	require.NoError(t, err)
+
+	f.write("user", []byte("bob"))
+	f.write("password", []byte("hunter3"))
+	require.Equal(t, "hunter2", tokenOf(t, sasl))
+	require.Contains(t, log.String(), "different kafka.sasl.username; restart coordsvc")
+}
