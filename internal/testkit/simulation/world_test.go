@@ -157,10 +157,10 @@ func (w *world) checkBounds() {
 	}
 }
 
-// maxWaiting is how many requests may wait for a pool connection at once. Each of the 3 key types may have 2
-// FindCoordinator requests waiting: one for ordinary keys, and one for keys that the Finder suspects of making requests
-// fail. In addition, 1 Metadata request may wait.
-const maxWaiting = 3*2 + 1
+// maxWaiting is how many requests may wait for a pool connection at once. Each of the 3 key types may have 3
+// FindCoordinator requests waiting: one for new keys, one for retries, and one for keys that the Finder suspects of making
+// requests fail. In addition, 1 Metadata request may wait.
+const maxWaiting = 3*3 + 1
 
 // end closes the Finder, the pool and the brokers, and checks for leaks.
 func (w *world) end() {
