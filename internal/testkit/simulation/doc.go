@@ -22,6 +22,7 @@
 //     COORDINATOR_LOAD_IN_PROGRESS. Brokers also send other protocols and random bytes.
 //   - Calls for all key types arrive alone and in bursts, with one key or thousands. Some keys are popular, some are
 //     denied, and some fail their whole batch. Timeouts range from 1 ms to 25 s, and some callers cancel early.
+//     Every caller overwrites its keys and results as soon as Find returns.
 //   - The limits of the pool and the Finder vary, and are often far below the defaults.
 //
 // # What is checked
