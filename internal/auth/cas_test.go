@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
 	"os"
@@ -40,4 +41,22 @@ func TestClientIsNoLongerTrustedOnceItsCertificateOrCAExpires(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The TLS handshake should refuse these connections, but the check of each call must not depend on that.
+func TestCallerWithoutAVerifiedCertificateIsRefused(t *testing.T) {
+	a := authenticatorOf(t, Config{Certificates: true})
+	chain := []*x509.Certificate{{DNSNames: []string{"orders"}}}
+	for name, state := range map[string]*tls.ConnectionState{
+		"plaintext":      nil,
+		"not verified":   {PeerCertificates: chain},
+		"no certificate": {VerifiedChains: [][]*x509.Certificate{chain}},
+	} {
+		_, err := a.Authenticate(t.Context(), Credentials{TLS: state})
+		require.ErrorContains(t, err, "no client certificate", name)
+	}
+
+	var cas CAs
+	require.False(t, cas.StillTrust(nil))
+	require.False(t, cas.StillTrust([][]*x509.Certificate{{}}))
 }

@@ -56,6 +56,7 @@ func newIssuer(t testing.TB, overTLS bool) *issuer {
 		}
 		_ = json.NewEncoder(w).Encode(document)
 	})
+	mux.Handle("/moved", http.RedirectHandler("/keys", http.StatusFound))
 	mux.HandleFunc("/keys", func(w http.ResponseWriter, r *http.Request) {
 		i.fetches.Add(1)
 		i.mu.Lock()
@@ -106,6 +107,10 @@ func newKey(t testing.TB, id string, algorithm jose.SignatureAlgorithm) signingK
 	switch algorithm {
 	case jose.ES256:
 		private, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	case jose.ES384:
+		private, err = ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
+	case jose.ES512:
+		private, err = ecdsa.GenerateKey(elliptic.P521(), rand.Reader)
 	case jose.EdDSA:
 		_, private, err = ed25519.GenerateKey(rand.Reader)
 	default:

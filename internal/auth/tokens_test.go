@@ -97,7 +97,8 @@ func writeTempFile(t testing.TB, name, content string) string {
 }
 
 func TestAuthenticateAcceptsOnlyAWellFormedKnownBearerToken(t *testing.T) {
-	a := authenticatorOf(t, Config{TokenFile: writeTempFile(t, "tokens", "ci:"+ciToken)})
+	const punctuated = "azAZ09-._~+/azAZ09==" // has every kind of character that RFC 6750 allows
+	a := authenticatorOf(t, Config{TokenFile: writeTempFile(t, "tokens", "ci:"+ciToken+"\nci:"+punctuated)})
 
 	for _, c := range []struct {
 		headers []string
@@ -106,6 +107,7 @@ func TestAuthenticateAcceptsOnlyAWellFormedKnownBearerToken(t *testing.T) {
 		{[]string{"Bearer " + ciToken}, ""},
 		{[]string{"bearer " + ciToken}, ""},
 		{[]string{"BEARER   " + ciToken + " "}, ""},
+		{[]string{"Bearer " + punctuated}, ""},
 		{nil, CauseNoCredentials},
 		{[]string{""}, CauseMalformed},
 		{[]string{ciToken}, CauseMalformed},
@@ -157,6 +159,16 @@ func TestIncompleteAuthSettingsAreRejected(t *testing.T) {
 	}
 }
 
+// If the service started without the policy or the list of names, it would let every caller through.
+func TestInvalidPolicyOrAllowedSubjectPreventsStartup(t *testing.T) {
+	_, err := New(Config{Certificates: true, AllowedSubjects: []string{"CN=orders"}})
+	require.ErrorContains(t, err, "auth.allowed-subjects: ")
+
+	oidc := OIDC{Issuer: "https://login.example", Audiences: []string{"coordsvc"}}
+	_, err = New(Config{OIDC: oidc, PolicyFile: writeTempFile(t, "policy", "rules: []")})
+	require.ErrorContains(t, err, "auth.policy-file: ")
+}
+
 func TestInvalidEntriesInTheAllowedSubjectsSettingAreRejected(t *testing.T) {
 	for entry, says := range map[string]string{
 		"*":                        "allows every certificate",
@@ -168,6 +180,10 @@ func TestInvalidEntriesInTheAllowedSubjectsSettingAreRejected(t *testing.T) {
 		"spiffe://prod*":           "trust domain and a path",
 		"spiffe://prod.example:1/": "cannot have a query, fragment, user or port",
 		"spiffe://u@prod.example/": "cannot have a query, fragment, user or port",
+		"spiffe://prod/a?b":        "cannot have a query, fragment, user or port",
+		"spiffe://prod/a#b":        "cannot have a query, fragment, user or port",
+		"spiffe:///orders":         "trust domain and a path",
+		"spiffe://prod/%zz":        "is not a valid SPIFFE id",
 		"https://prod.example/a":   "is neither",
 	} {
 		_, err := parseSubjects([]string{entry})
