@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 // When you add an RPC, this test fails until the authorize method has a rule for who may call it.
@@ -29,4 +31,36 @@ func TestEveryRPCHasAnAuthorizationRule(t *testing.T) {
 	err = a.authorize(auth.Caller{}, "", &healthv1.HealthCheckRequest{})
 	require.Equal(t, codes.PermissionDenied, status.Code(err), "a request type without a rule must be denied")
 	require.ErrorContains(t, err, "*grpc_health_v1.HealthCheckRequest")
+}
+
+func TestPolicyHidesOtherClustersOnlyIfItSaysSo(t *testing.T) {
+	clusters := service.NewClusters(10)
+	clusters.Add("payments", nil)
+	clusters.Add("staging", nil)
+
+	for name, c := range map[string]struct {
+		hide           bool
+		token, cluster string
+		want           codes.Code
+	}{
+		"own cluster":                       {true, ciToken, "staging", codes.OK},
+		"own cluster is the default":        {true, ciToken, "", codes.OK},
+		"other cluster":                     {true, ciToken, "payments", codes.InvalidArgument},
+		"caller without a rule":             {true, opsToken, "staging", codes.PermissionDenied},
+		"not hidden, other cluster":         {false, ciToken, "payments", codes.OK},
+		"not hidden, caller without a rule": {false, opsToken, "staging", codes.OK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rules := fmt.Sprintf("hide-other-clusters: %t\nrules: [{callers: ['token:ci'], clusters: [staging], prefixes: ['']}]", c.hide)
+			r := start(t, &fakeService{}, withTokenAuth(t), func(cfg *Config) {
+				cfg.Clusters = clusters
+				cfg.Auth.Clusters = []string{"payments", "staging"}
+				cfg.Auth.PolicyFile = secretFile(t, "policy.yaml", rules)
+			})
+
+			ctx := withAuthHeaders(t.Context(), "Bearer "+c.token)
+			_, err := r.grpc.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: c.cluster})
+			require.Equal(t, c.want, status.Code(err), "%v", err)
+		})
+	}
 }
