@@ -50,7 +50,7 @@ func newJudge(changes ...change) *Judge {
 }
 
 // judgeOf returns a Judge for the facts. It also updates the facts: a broker that has a replica but is missing from
-// facts.Brokers is marked as down.
+// facts.Brokers is marked as down, unless the test has given it a state.
 func judgeOf(facts *inspect.Facts, options Options) *Judge {
 	facts.Evidence = cmp.Or(facts.Evidence, new(partitions.Evidence))
 	note := func(p partitions.Partition) {
@@ -58,7 +58,9 @@ func judgeOf(facts *inspect.Facts, options Options) *Judge {
 			if slices.Contains(p.InSync, node) && p.Leader >= 0 {
 				facts.Hosts.Working = partitions.NodesOf(facts.Hosts.Working, []int32{node})
 			}
-			facts.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown})
+			if facts.Evidence.Broker(node).State == partitions.BrokerUp {
+				facts.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown})
+			}
 		}
 	}
 

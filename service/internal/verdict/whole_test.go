@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 func isWhole(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
@@ -70,5 +71,42 @@ func TestIsWholeSaysIfACLsKeptItFromCheckingZooKeeper(t *testing.T) {
 		"KRaft":                         {isWhole(minInSync(0), internalDenied), healthy},
 	} {
 		require.Contains(t, c.got.Message, c.want, name)
+	}
+}
+
+func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
+	offline := topic("a", "4", "4", 1)
+	onFailedDisk := topicWith(1, layout{replicas: "3", isr: "3", offline: "3"})
+	hiddenLeader := topicWith(1, layout{hidden: true, replicas: "41", isr: "41", offline: "4"})
+	silentFollower := func(c *cluster) {
+		c.Evidence.Set(3, silent)
+		c.Evidence.Behind = nodes("3")
+	}
+	refuses := func(c *cluster) { c.Topics[0].Responses = inspect.Responses{0: partitions.Refuses} }
+	quorumIsDown := func(c *cluster) {
+		c.Quorum = &inspect.Quorum{NotSeen: wasReset, Silent: true}
+		c.Evidence.Frozen = true
+	}
+	ignoreQuorum := func(c *cluster) { c.options.IgnoreQuorum = true }
+
+	for name, c := range map[string]struct {
+		got  *Report
+		want bool
+	}{
+		"no leader":                      {isWhole(offline), true},
+		"no leader on this listener":     {isWhole(hiddenLeader), true},
+		"a silent leader":                {isWhole(broker3IsSilent), true},
+		"a dead follower is in the ISR":  {isWhole(noTopic, topic("a", "13", "13", 1), silentFollower), true},
+		"too few in-sync replicas":       {isWhole(topic("a", "123", "1", 2)), true},
+		"a coordinator rejects requests": {isWhole(refuses), true},
+		"the quorum is down":             {isWhole(quorumIsDown), true},
+
+		"only under-replicated":          {isWhole(topic("a", "124", "12", 2)), false},
+		"a silent follower may be alive": {isWhole(noTopic, topic("a", "13", "13", 1), broker3IsSilent), false},
+		"it may be another cluster":      {isWhole(offline, twoClusters), false},
+		"the broker is ignored":          {isWhole(noTopic, onFailedDisk, broker3IsSilent, ignoreBroker3), false},
+		"the quorum is ignored":          {judge(nodes("9"), quorumIsDown, ignoreQuorum), false},
+	} {
+		require.Equal(t, c.want, c.got.IsOutage(), "%s: %s", name, c.got.Message)
 	}
 }
