@@ -61,7 +61,7 @@ func (s *Stop) causeOf(p Partition) string {
 	case p.leaderless():
 		return "no leader now"
 	case p.Fate == partitions.CommitsFail:
-		return fmt.Sprintf("%d left in sync, %d needed", len(s.remaining(p.InSync)), p.needed())
+		return fmt.Sprintf("%d left in sync, %d needed", len(p.InSync)-len(s.leavingISR(&p.placement)), p.needed())
 	default:
 		return "only " + english.Brokers(distinct(p.InSync)) + english.Form(len(p.InSync), " is", " are") + " in sync"
 	}

@@ -209,3 +209,20 @@ func TestVerdictIsUnknownWithoutAControllerConfigsOrASingleCluster(t *testing.T)
 		"configs are denied, strict":           {judge(broker2, topic("a", "123", "123", 0), strict), Unknown, "TOPICS_NOT_SEEN", false},
 	})
 }
+
+// With ZooKeeper, a dead broker disappears from the list of brokers a moment before it leaves the ISRs.
+func TestOkToStopDoesNotCountOnABrokerThatHasJustDied(t *testing.T) {
+	lastInLine := layout{leader: "2", replicas: "214", isr: "214"}
+	nextInLine := layout{leader: "2", replicas: "2413", isr: "2413", offline: "4"}
+
+	checkRules(t, map[string]ruleCase{
+		"writes need it":                         {judge(broker2, onZooKeeper, topicWith(2, lastInLine)), NotSafe, "WRITES_FAIL", true},
+		"commits need it":                        {judge(broker2, onZooKeeper, offsetsWith(lastInLine)), NotSafe, "COMMITS_FAIL", true},
+		"with KRaft, it only lacks the listener": {judge(broker2, offsetsWith(lastInLine)), Safe, "", false},
+		"it would have been the leader":          {judge(broker2, onZooKeeper, topicWith(2, nextInLine)), Wait, "REPLICAS_LAGGING", true},
+		"it would have been the coordinator":     {judge(broker2, onZooKeeper, offsetsWith(nextInLine)), Wait, "REPLICAS_LAGGING", true},
+	})
+
+	outcome := judge(broker2, onZooKeeper, offsetsWith(lastInLine)).Outcomes[0]
+	require.Equal(t, "1 left in sync, 2 needed", outcome.Cause)
+}
