@@ -31,3 +31,10 @@ func TestIndexingPartitionsByBrokerDoesNotChangeOkToStopAnswers(t *testing.T) {
 	}
 	require.Greater(t, summarized, 300, "the random clusters must include topics that the index only counts")
 }
+
+func TestIndexDoesNotOverlookAnOfflineReplicaInTheISR(t *testing.T) {
+	j := newJudge(topicWith(2, layout{leader: "2", replicas: "231", isr: "231", offline: "3"}))
+	want := j.Stop(broker2).Message
+	j.IndexByBroker()
+	require.Equal(t, want, j.Stop(broker2).Message)
+}
