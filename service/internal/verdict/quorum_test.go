@@ -1,0 +1,71 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func withIgnoreQuorum(c *cluster) { c.options.IgnoreQuorum = true }
+
+// Some Kafka versions report only each voter's offset, so a dead voter looks up to date while the cluster is idle.
+func TestVoterWhoseBrokerIsDownDoesNotCountIfKafkaReportsOnlyOffsets(t *testing.T) {
+	byOffsets := func(c *cluster) { c.Quorum.ByOffsets = true }
+	onlyQuorum := ignoreTopics("__*")
+
+	checkDecisions(t, map[string]decisionCase{
+		"a voter's broker is down":       {judge(broker2, onlyQuorum, byOffsets, down(3)), NotSafe, "NO_MAJORITY", true},
+		"all brokers are up":             {judge(broker2, onlyQuorum, byOffsets), Safe, "", false},
+		"the quorum leader has answered": {judge(broker2, onlyQuorum, byOffsets, down(1)), Safe, "", false},
+		"Kafka reports catch-up times":   {judge(broker2, onlyQuorum, down(3)), Safe, "", false},
+	})
+}
+
+func TestStoppingAVoterNeedsAResponseFromTheOtherVoters(t *testing.T) {
+	checkDecisions(t, map[string]decisionCase{
+		"a voter stops":         {judge(broker2, noTopic, broker3IsSilent), Unknown, "BROKER_SILENT", true},
+		"another broker stops":  {judge(broker2, noTopic, broker3IsSilent, voters("139", "")), Safe, "", false},
+		"the quorum is ignored": {judge(broker2, noTopic, broker3IsSilent, withIgnoreQuorum), Safe, "", false},
+	})
+}
+
+func TestIgnoreQuorumAppliesUnlessABrokerNeedsAQuorumThatIsDown(t *testing.T) {
+	noMajority := func(c *cluster) {
+		voters("189", "89")(c)
+		c.Evidence.Frozen = true
+	}
+
+	checkDecisions(t, map[string]decisionCase{
+		"a voter lags, is-whole":          {isWhole(withIgnoreQuorum, voters("189", "9")), Safe, "", false},
+		"ACLs hide the quorum":            {judge(broker2, withIgnoreQuorum, quorumNotSeenBy(noACL), strict), Safe, "", false},
+		"the request failed":              {judge(broker2, withIgnoreQuorum, quorumNotSeenBy(wasReset), strict), Safe, "", false},
+		"no majority, is-whole":           {isWhole(withIgnoreQuorum, noMajority), Wait, "VOTERS_LAGGING", true},
+		"no majority, a broker stops":     {judge(broker2, withIgnoreQuorum, noMajority), NotSafe, "NO_MAJORITY", true},
+		"no majority, a controller stops": {judge(nodes("9"), withIgnoreQuorum, noMajority), Safe, "", false},
+	})
+}
+
+func TestWaitingHelpsIfTheQuorumCanRecover(t *testing.T) {
+	checkDecisions(t, map[string]decisionCase{
+		"a request failed, strict":       {judge(broker2, quorumNotSeenBy(wasReset), strict), Unknown, "QUORUM_SILENT", true},
+		"an ignored voter is up to date": {judge(broker2, voters("249", "9"), ignoreBroker4), NotSafe, "NO_MAJORITY", true},
+	})
+}
+
+func TestStoppingARackWaitsIfOneMoreMissingControllerWouldBreakTheQuorum(t *testing.T) {
+	byRack := func(c *cluster) { c.options.ByRack = true }
+
+	checkDecisions(t, map[string]decisionCase{
+		"no voter to spare":            {judge(broker2, byRack, voters("189", "9")), Wait, "RACK_MAY_HAVE_VOTER", true},
+		"the missing voter is ignored": {judge(broker2, byRack, voters("148", "4"), ignoreBroker4), Wait, "RACK_MAY_HAVE_VOTER", false},
+		"one voter to spare":           {judge(broker2, byRack, voters("16789", "9")), Safe, "", false},
+		"the other voters have racks":  {judge(broker2, byRack, voters("139", "9")), Safe, "", false},
+		"the quorum is ignored":        {judge(broker2, byRack, voters("189", "9"), withIgnoreQuorum), Safe, "", false},
+	})
+}
+
+func TestOkToStopReportsWhetherTheStopBreaksAnIgnoredQuorum(t *testing.T) {
+	require.True(t, judge(broker2, withIgnoreQuorum, voters("129", "9")).BreaksQuorum())
+	require.False(t, judge(broker2, withIgnoreQuorum).BreaksQuorum())
+	require.False(t, judge(broker2, withIgnoreQuorum, noQuorum).BreaksQuorum())
+}
