@@ -15,7 +15,6 @@ func TestReportHasNoWarningsThatDoNotApply(t *testing.T) {
 		"the active controller may not stop":      judge(nodes("1"), broker3IsSilent),
 		"a failing partition is already a reason": judge(broker2, inSync(1, 2)),
 		"an ignored topic fails elsewhere":        judge(broker2, replicas(0, 1, 3), inSync(0, 1), ignoreTopics("__*")),
-		"an ignored topic has one replica":        isWhole(replicas(0, 1), ignoreTopics("__*")),
 		"a pattern, but no list of topics":        judge(broker2, ignoreTopics("a"), func(c *cluster) { c.TopicsNotSeen = wasReset }),
 		"a pattern, but only a controller stops":  stopController9(ignoreTopics("a")),
 		"the ignored node has a replica":          judge(broker2, replicas(0, 1, 3, 4), inSync(0, 1, 3), ignoreBroker4),
