@@ -34,6 +34,7 @@ var (
 var conditions = []condition{
 	{name: "running", replies: []Reply{ReplyAnswered}, listed: true, quorum: QuorumHears, state: BrokerUp, harmfulAdvice: anyRestart},
 	{name: "behind a slow link", replies: []Reply{ReplyOutOfTime}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: "ran out of time", harmfulAdvice: anyRestart},
+	{name: "behind a slow link, after one answer", replies: []Reply{ReplyOutOfTime}, listed: true, quorum: QuorumHears, answersOthers: true, state: BrokerNotChecked, says: "probably too short"},
 	{
 		name: "short of CPU", replies: []Reply{ReplyProbesLate}, listed: true, quorum: QuorumHears, answersOthers: true,
 		state: BrokerSilent, says: `Try again with a longer --timeout`, harmfulAdvice: unconditionalRestart,
@@ -49,14 +50,21 @@ var conditions = []condition{
 	{name: "starting", replies: []Reply{ReplyUnreachable, ReplyUnanswered}, quorum: QuorumHears, state: BrokerDown, says: `running, but not serving.*Wait until.*listeners`, harmfulAdvice: unconditionalRestart},
 	{name: "starting, and reading the metadata log", replies: []Reply{ReplyUnreachable, ReplyUnanswered}, quorum: QuorumCatchingUp, state: BrokerDown, says: `Wait until`, harmfulAdvice: unconditionalRestart},
 	{name: "without the listener", replies: []Reply{ReplyUnreachable}, quorum: QuorumHears, replicates: true, state: BrokerNotChecked, says: "listener", harmfulAdvice: anyRestart},
+	{name: "rejecting the login", replies: []Reply{ReplyOwnTrouble}, listed: true, state: BrokerNotChecked, harmfulAdvice: anyRestart},
+	{name: "behind a slow link, with ZooKeeper", replies: []Reply{ReplyOutOfTime}, listed: true, state: BrokerNotChecked, says: `ran out of time $`},
 	{name: "crashed seconds ago", replies: []Reply{ReplyRefused}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: `just crashed.*firewall`},
+	{name: "crashed during the call", replies: []Reply{ReplyRefused, ReplyUnreachable}, listed: true, quorum: QuorumHears, answersOthers: true, state: BrokerNotChecked, says: `just crashed`},
+	{name: "crashed during the call, with ZooKeeper", replies: []Reply{ReplyUnreachable}, listed: true, answersOthers: true, state: BrokerSilent, says: `start it if it has stopped`},
+	{name: "crashed, and still in an ISR", replies: []Reply{ReplyUnreachable}, quorum: QuorumLost, replicates: true, state: BrokerDown, says: `Start broker 2\.$`},
 	{name: "crashed, and still listed", replies: []Reply{ReplyRefused}, listed: true, quorum: QuorumLost, state: BrokerDown, says: `Start broker 2\.$`},
 	{name: "crashed", replies: []Reply{ReplyUnreachable}, quorum: QuorumLost, state: BrokerDown, says: `Start broker 2\.$`},
 	{name: "crashed long ago", replies: []Reply{ReplyUnreachable}, quorum: QuorumOmits, state: BrokerDown, says: `Start broker 2\.$`},
-	{name: "frozen, and still listed", replies: []Reply{ReplyUnanswered, ReplyStalled}, listed: true, quorum: QuorumLost, state: BrokerSilent, says: `restart it`},
+	{name: "frozen, and still listed", replies: []Reply{ReplyUnanswered, ReplyStalled}, listed: true, quorum: QuorumLost, state: BrokerSilent, says: `if it has stopped, or restart it`},
 	{name: "frozen", replies: []Reply{ReplyUnanswered}, quorum: QuorumLost, state: BrokerDown, says: `restart it`},
 	{name: "stuck handlers, at first", replies: []Reply{ReplyUnanswered, ReplyOutOfTime}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: `is hung`},
 	{name: "stuck handlers", replies: []Reply{ReplyStalled}, listed: true, quorum: QuorumHears, state: BrokerSilent, says: `probably hung.*proxy.*restart it`},
+	{name: "stuck handlers, and still in an ISR", replies: []Reply{ReplyStalled}, listed: true, quorum: QuorumHears, replicates: true, state: BrokerSilent, says: `probably hung`},
+	{name: "lagging behind the quorum", replies: []Reply{ReplyAnswered}, listed: true, quorum: QuorumCatchingUp, state: BrokerCutOff, harmfulAdvice: anyRestart},
 	{name: "cut off", replies: []Reply{ReplyAnswered}, quorum: QuorumLost, state: BrokerCutOff, says: "cut off", harmfulAdvice: anyRestart},
 	{
 		name: "behind a firewall", replies: []Reply{ReplyRefused, ReplyUnanswered}, listed: true, quorum: QuorumHears,
@@ -113,4 +121,22 @@ func TestStartingBrokerIsDistinguishedFromADeadOne(t *testing.T) {
 // An address that has never worked may be wrong, so a refused connection doesn't prove that the broker has stopped.
 func TestRefusedConnectionDoesNotMarkABrokerDownIfItsAddressNeverWorked(t *testing.T) {
 	require.Equal(t, BrokerSilent, Observation{Reply: ReplyRefused, Listed: true}.Broker().State)
+}
+
+func TestRefusedConnectionMarksABrokerDownIfThereIsASecondSign(t *testing.T) {
+	for sign, o := range map[string]Observation{
+		"its address has worked": {HasWorked: true},
+		"the quorum has lost it": {Quorum: QuorumLost},
+		"the quorum is down too": {Quorum: QuorumSilent},
+	} {
+		o.Reply = ReplyRefused
+		o.Listed = true
+		require.Equal(t, BrokerDown, o.Broker().State, sign)
+	}
+}
+
+func TestBrokerWithASetbackDuringTheCallIsNotChecked(t *testing.T) {
+	for _, setback := range []Setback{NoLongerListed, FellBehind, StoppedAnswering} {
+		require.Equal(t, BrokerNotChecked, Observation{Listed: true, Setback: setback}.Broker().State, setback)
+	}
 }

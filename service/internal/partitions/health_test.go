@@ -23,6 +23,12 @@ func TestPartitionHealthIsDerivedFromTheStatesOfItsReplicasAndTheQuorum(t *testi
 		"the leader is loading":                {minInSync: 2, leader: Loads, want: Loading},
 		"the leader is not responding":         {minInSync: 2, leader: NotAsked, states: states{1: BrokerSilent}, want: LeaderSilent},
 		"a silent leader responded later":      {minInSync: 2, leader: Serves, states: states{1: BrokerSilent}, want: Healthy},
+		"an unchecked leader responded later":  {minInSync: 2, leader: Serves, states: states{1: BrokerNotChecked}, want: Healthy},
+		"the leader ignores the probe":         {minInSync: 2, leader: NoResponse, want: LeaderSilent},
+		"the probe failed":                     {minInSync: 2, leader: NotReached, want: NotChecked},
+		"the probe failed, dead leader":        {minInSync: 2, leader: NotReached, states: states{1: BrokerDown}, want: LeaderSilent},
+		"Kafka has no probe":                   {minInSync: 2, leader: CannotTell, want: Healthy},
+		"Kafka has no probe, dead leader":      {minInSync: 2, leader: CannotTell, states: states{1: BrokerDown}, want: LeaderSilent},
 		"the leader has just moved":            {minInSync: 2, leader: HasLeft, want: NotChecked},
 		"the leader is not checked":            {minInSync: 2, leader: NotAsked, states: states{1: BrokerNotChecked}, want: NotChecked},
 		"unchecked leader, quorum down":        {minInSync: 2, leader: NotReached, states: states{1: BrokerNotChecked}, frozen: true, want: NotChecked},
@@ -44,5 +50,48 @@ func TestPartitionHealthIsDerivedFromTheStatesOfItsReplicasAndTheQuorum(t *testi
 		}
 
 		require.Equal(t, c.want, p.Health(c.minInSync, c.leader, evidence), name)
+	}
+}
+
+func TestPartitionHealthIsDerivedFromItsMetadata(t *testing.T) {
+	const unknownMinInSync = 0
+	all := []int32{1, 2}
+	for name, c := range map[string]struct {
+		partition Partition
+		want      Health
+	}{
+		"no leader":                                    {partition: Partition{Leader: none}, want: NoLeader},
+		"the leader lacks the listener":                {partition: Partition{Leader: none, Hidden: true}, want: ListenerMissing},
+		"a full ISR meets any minimum":                 {partition: Partition{Leader: 1, Replicas: all, InSync: all, release: Release{CapsMinInSync: true}}, want: Healthy},
+		"a full ISR may be too small before Kafka 3.7": {partition: Partition{Leader: 1, Replicas: all, InSync: all}, want: NotChecked},
+	} {
+		require.Equal(t, c.want, c.partition.Health(unknownMinInSync, NotAsked, new(Evidence)), name)
+	}
+}
+
+func TestPartitionLacksALeaderUnlessTheLeaderIsOnlySlowOrHidden(t *testing.T) {
+	const running, slow, hung = 1, 2, 3
+	e := &Evidence{brokers: map[int32]Broker{slow: {State: BrokerSilent, Remedy: TryLonger}, hung: {State: BrokerSilent, Remedy: CheckProcess}}}
+	for leader, want := range map[int32]bool{running: false, slow: false, hung: true, none: true} {
+		p := Partition{Leader: leader}
+		require.Equal(t, want, p.LacksLeader(e), leader)
+	}
+
+	hidden := Partition{Leader: none, Hidden: true}
+	require.False(t, hidden.LacksLeader(e))
+}
+
+func TestOfflineReplicaOfARunningBrokerMeansAFailedDiskUnlessItReplicates(t *testing.T) {
+	two := []int32{2}
+	for name, c := range map[string]struct {
+		leader       int32
+		inSync, want []int32
+	}{
+		"it has left the ISR":        {1, []int32{1}, two},
+		"it was the last in the ISR": {none, two, two},
+		"it has rejoined the ISR":    {1, []int32{1, 2}, nil},
+	} {
+		p := Partition{Leader: c.leader, InSync: c.inSync, Offline: two}
+		require.Equal(t, c.want, p.onFailedDisks([]int32{1, 2}), name)
 	}
 }

@@ -29,8 +29,10 @@ func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartit
 func TestPartitionLeaderAndAvailabilityArePredictedForPlannedBrokerStops(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
+	sorted := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3, 1}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
 	withoutListener := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}, OfflineReplicas: []int32{3}}
+	restarted := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 1}, ISR: []int32{2, 1}, OfflineReplicas: []int32{2}} // only with ZooKeeper
 	leaderless := kafkawire.MetadataPartition{ErrorCode: kafkawire.ErrLeaderNotAvailable, Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{2}, OfflineReplicas: []int32{2}}
 
 	for name, c := range map[string]struct {
@@ -52,10 +54,13 @@ func TestPartitionLeaderAndAvailabilityArePredictedForPlannedBrokerStops(t *test
 		"too few in sync after a follower":    {three, 10, []int32{3}, 3, 2, CommitsFail},
 		"min.insync.replicas is not known":    {three, 10, []int32{2, 3}, 0, 1, Moves},
 		"the successor lacks the listener":    {withoutListener, 10, []int32{2}, 1, 3, NoCoordinator},
+		"the leader is still called offline":  {restarted, 9, []int32{1}, 1, 2, Stays},
+		"the topic is being deleted":          {kafkawire.MetadataPartition{Leader: -2, Replicas: []int32{2}, ISR: []int32{2}}, 9, []int32{1}, 1, none, NoCoordinator},
 		"there is no leader already":          {leaderless, 10, []int32{1}, 1, none, NoCoordinator},
 		"no leader, and a stopping broker -1": {leaderless, 10, []int32{none}, 1, none, NoCoordinator},
 		"before 0.10, the ISR order decides":  {three, 0, []int32{2}, 1, 1, Moves},
-		"0.10 sorts the replicas":             {kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3, 1}}, 2, []int32{2}, 1, 3, Moves},
+		"0.10.1 sorts the replicas":           {sorted, 2, []int32{2}, 1, 3, Moves},
+		"0.10.0 sorts the replicas":           {sorted, 1, []int32{2}, 1, 3, Moves},
 		"0.11 keeps the assignment order":     {three, 4, []int32{2}, 1, 3, Moves},
 		"min.insync.replicas is capped":       {alone, 10, []int32{1}, 2, 2, Stays},
 		"no cap on the minimum before 3.7":    {alone, 9, []int32{1}, 2, 2, CommitsFail},
@@ -66,6 +71,31 @@ func TestPartitionLeaderAndAvailabilityArePredictedForPlannedBrokerStops(t *test
 			require.Equal(t, []any{c.leader, c.fate}, []any{leader, fate})
 		})
 	}
+}
+
+func TestWithoutAControllerNoLeaderMovesAndNoISRShrinks(t *testing.T) {
+	for name, c := range map[string]struct {
+		leader, stopping, dead int32
+		want                   Fate
+	}{
+		"no replica stops":   {leader: 1, stopping: 3, want: Stays},
+		"the leader stops":   {leader: 1, stopping: 1, want: NoCoordinator},
+		"a follower stops":   {leader: 1, stopping: 2, want: CommitsFail},
+		"the leader is dead": {leader: 1, stopping: 3, dead: 1, want: NoCoordinator},
+		"a follower is dead": {leader: 1, stopping: 3, dead: 2, want: CommitsFail},
+		"there is no leader": {leader: none, stopping: 2, want: NoCoordinator},
+	} {
+		p := Partition{Leader: c.leader, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
+		e := &Evidence{Frozen: true, brokers: map[int32]Broker{c.dead: {State: BrokerDown}}}
+
+		_, fate := p.IfStoppedNow([]int32{c.stopping}, 1, e)
+		require.Equal(t, c.want, fate, name)
+	}
+}
+
+func TestLeaderThatMetadataNamesIsNotHidden(t *testing.T) {
+	p := readPartition(t, 10, kafkawire.MetadataPartition{ErrorCode: kafkawire.ErrListenerNotFound, Leader: 1}, 1)
+	require.False(t, p.Hidden)
 }
 
 // Partition.Hidden means that the leader is running, but lacks the listener that coordsvc uses. The error

@@ -22,3 +22,12 @@ func TestAdviceForALostBrokerOrDiskLinksToTheRightRepairGuide(t *testing.T) {
 		t.Run(name, func(t *testing.T) { require.Regexp(t, c.want, c.loss.Repair(c.evidence)) })
 	}
 }
+
+func TestStoppedBrokersCountTowardTheSizeOfTheCluster(t *testing.T) {
+	onBroker1 := Partition{Replicas: []int32{1}}
+	onBroker2 := Partition{Replicas: []int32{2}}
+
+	require.False(t, SeveralBrokers([]int32{1}, []Partition{onBroker1}))
+	require.True(t, SeveralBrokers([]int32{1, 2}, []Partition{onBroker1}))
+	require.True(t, SeveralBrokers([]int32{1}, []Partition{onBroker2, onBroker1}))
+}
