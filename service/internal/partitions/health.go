@@ -76,11 +76,11 @@ func (p *Partition) LacksLeader(e *Evidence) bool {
 	return leader.Fails() && leader.Remedy != TryLonger
 }
 
-// SilentFollowers returns the in-sync followers that don't respond to coordsvc. It leaves out offline replicas. It also
-// leaves out followers that are known to keep up with the controller quorum, because those are alive.
+// SilentFollowers returns the in-sync followers that don't respond to coordsvc. It leaves out followers that are known
+// to keep up with the controller quorum, because those are alive.
 func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	return NodesOf(p.InSync).Where(func(node int32) bool {
-		return node != p.Leader && !slices.Contains(p.Offline, node) && e.Broker(node).Fails() && !e.Current.Has(node)
+		return node != p.Leader && e.Broker(node).Fails() && !e.Current.Has(node)
 	})
 }
 

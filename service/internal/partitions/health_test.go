@@ -95,3 +95,21 @@ func TestOfflineReplicaOfARunningBrokerMeansAFailedDiskUnlessItReplicates(t *tes
 		require.Equal(t, c.want, p.onFailedDisks([]int32{1, 2}), name)
 	}
 }
+
+// A write with acks=all waits for the whole ISR, whether or not Metadata calls one of its members offline.
+func TestDeadInSyncFollowerCountsEvenIfMetadataCallsItOffline(t *testing.T) {
+	for name, c := range map[string]struct {
+		state  BrokerState
+		behind Nodes
+		want   Health
+	}{
+		"it only lacks the listener": {BrokerNotChecked, nil, Healthy},
+		"the quorum has lost it":     {BrokerDown, Nodes{2}, CannotCommit},
+		"there is no quorum data":    {BrokerDown, nil, NotChecked},
+	} {
+		p := Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}, Offline: []int32{2}}
+		e := &Evidence{Behind: c.behind, brokers: map[int32]Broker{2: {State: c.state}}}
+
+		require.Equal(t, c.want, p.Health(1, Serves, e), name)
+	}
+}
