@@ -226,3 +226,16 @@ func TestOkToStopDoesNotCountOnABrokerThatHasJustDied(t *testing.T) {
 	outcome := judge(broker2, onZooKeeper, offsetsWith(lastInLine)).Outcomes[0]
 	require.Equal(t, "1 left in sync, 2 needed", outcome.Cause)
 }
+
+// Kafka keeps the old replicas until the reassignment ends, so they still cover for a stopping broker.
+func TestWaitingHelpsIfAReplicaLagsWhileTheReplicationFactorIsBeingLowered(t *testing.T) {
+	fiveBrokers := func(c *cluster) { c.Brokers = nodes("12345") }
+	withISR := func(isr string) *Report {
+		return judge(broker2, fiveBrokers, topic("a", "25134", isr, 2), moving("a", "5", "134"))
+	}
+
+	checkRules(t, map[string]ruleCase{
+		"an old replica lags": {withISR("213"), Wait, "REPLICAS_LAGGING", true},
+		"it has caught up":    {withISR("2134"), Safe, "", false},
+	})
+}

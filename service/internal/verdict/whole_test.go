@@ -68,6 +68,7 @@ func TestIsWholeSaysIfACLsKeptItFromCheckingZooKeeper(t *testing.T) {
 		"only a user topic":             {isWhole(zooKeeper, minInSync(0), noTopic, userDenied), caveat},
 		"an internal topic is readable": {isWhole(zooKeeper, userDenied), healthy},
 		"a user topic is readable":      {isWhole(zooKeeper, minInSync(0), internalDenied, topic("a", "12", "12", 1)), healthy},
+		"there are no topics yet":       {isWhole(zooKeeper, minInSync(0), noTopic), healthy},
 		"KRaft":                         {isWhole(minInSync(0), internalDenied), healthy},
 	} {
 		require.Contains(t, c.got.Message, c.want, name)
