@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"flag"
 	"fmt"
 	"maps"
@@ -113,14 +115,14 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets picks a random [sweepTarget] for each run of TestSweep. A run tries one fault. The result maps each target
-// to a list with one random number per run. Only the first number is used, as the seed for choosing the target's faults.
-func drawTargets() map[sweepTarget][]int {
+// drawTargets picks a random [sweepTarget] for each run of TestSweep. A run tries one fault. The result says how many
+// runs each target gets.
+func drawTargets() map[sweepTarget]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
 	ages := []time.Duration{0, 0, 2 * time.Minute, 11 * time.Minute}                                // after 11 minutes, the pool's cached API versions have expired
 
-	draws := map[sweepTarget][]int{}
+	draws := map[sweepTarget]int{}
 	for n := range *sweepRuns {
 		target := sweepTarget{scene: names[random.IntN(len(names))]}
 		if n%serviceRunEvery == 0 {
@@ -130,11 +132,23 @@ func drawTargets() map[sweepTarget][]int {
 			target.command = commands[random.IntN(len(commands))]
 		}
 
-		// Record one more run of this target.
-		draws[target] = append(draws[target], random.Int())
+		draws[target]++
 	}
 
 	return draws
+}
+
+// shuffle returns the faults in the order in which the sweep tries them. The list varies a little from run to run, because
+// coordsvc chooses brokers at random. Sorting by a hash keeps the other faults in their order, so that a seed draws
+// mostly the same faults each time.
+func (target sweepTarget) shuffle(faults []fault) []fault {
+	hashes := map[fault][]byte{}
+	for _, f := range faults {
+		hash := sha256.Sum256(fmt.Appendln(nil, *sweepSeed, target, f))
+		hashes[f] = hash[:]
+	}
+
+	return slices.SortedFunc(slices.Values(faults), func(a, b fault) int { return bytes.Compare(hashes[a], hashes[b]) })
 }
 
 // TestSweep injects random network faults, and checks that no command gives a misleading result, apart from the exceptions
@@ -164,11 +178,10 @@ func TestSweep(t *testing.T) {
 			t.Parallel()
 
 			want := target.play(t, fault{})
-			faults := want.sent.faults()
-			order := rand.New(rand.NewPCG(*sweepSeed, uint64(draws[0]))).Perm(len(faults))
+			faults := target.shuffle(want.sent.faults())
 
 			for n := range draws {
-				f := faults[order[n%len(order)]]
+				f := faults[n%len(faults)]
 				got := target.play(t, f)
 				checkRun(t, target, f, want, got)
 
