@@ -208,6 +208,9 @@ func TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding(t *testing.T)
 	}{
 		{"controllers", "ok-to-stop 1 --strict", fault{"ApiVersions", closed, 0, 2, 0}, "NOT_SAFE NO_MAJORITY"},
 		{"staging", service, fault{"ApiVersions", closed, 0, 2, 0}, ""},
+		{"stale", stop, fault{"ApiVersions", closed, 0, 1, 3}, "WAIT BROKER_CUT_OFF"},
+		{"stale", service, fault{"ApiVersions", closed, 0, 1, 3}, ""},
+		{"staging", stop, fault{"ApiVersions", closed, 0, 1, 3}, "SAFE"},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, 1, 3}, "NOT_SAFE PARTITIONS_CHANGED"},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, always, 3}, "UNKNOWN"},
 		{"one-stricter", stop, fault{"DescribeConfigs", closed, 0, always, 3}, "UNKNOWN"},
