@@ -211,6 +211,7 @@ func TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding(t *testing.T)
 		{"stale", stop, fault{"ApiVersions", closed, 0, 1, 3}, "WAIT BROKER_CUT_OFF"},
 		{"stale", service, fault{"ApiVersions", closed, 0, 1, 3}, ""},
 		{"staging", stop, fault{"ApiVersions", closed, 0, 1, 3}, "SAFE"},
+		{"staging", whole, fault{"ApiVersions", closed, 1, always, 0}, ""},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, 1, 3}, "NOT_SAFE PARTITIONS_CHANGED"},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, always, 3}, "UNKNOWN"},
 		{"one-stricter", stop, fault{"DescribeConfigs", closed, 0, always, 3}, "UNKNOWN"},

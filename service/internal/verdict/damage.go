@@ -61,7 +61,16 @@ func (r *Report) IsOutage() bool {
 		return false
 	}
 
-	return r.facts.Evidence.Frozen || r.damage.fails() || r.unserved != nil
+	// If coordsvc has lost contact with the whole cluster during the call, its own network may be at fault. The silence of
+	// the brokers then doesn't show that their partitions are stuck.
+	known := r.damage
+	allBrokersFail := r.facts.Brokers.Without(r.failingBrokers) == nil
+	if allBrokersFail && r.facts.Quorum.NotSeen.Failed {
+		known.internal = stuckPartitions{}
+		known.user = stuckPartitions{}
+	}
+
+	return r.facts.Evidence.Frozen || known.fails() || r.unserved != nil
 }
 
 // stuckPartitions counts the partitions that are waiting for a failed broker. For example, broker 2 has crashed, but

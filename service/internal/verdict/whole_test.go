@@ -89,6 +89,12 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		c.Evidence.Frozen = true
 	}
 	ignoreQuorum := func(c *cluster) { c.options.IgnoreQuorum = true }
+	quorumIsUnread := func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: wasReset} }
+	allAreSilent := func(c *cluster) {
+		for _, node := range c.Brokers {
+			c.Evidence.Set(node, silent)
+		}
+	}
 
 	for name, c := range map[string]struct {
 		got  *Report
@@ -101,9 +107,13 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		"too few in-sync replicas":       {isWhole(topic("a", "123", "1", 2)), true},
 		"a coordinator rejects requests": {isWhole(refuses), true},
 		"the quorum is down":             {isWhole(quorumIsDown), true},
+		"only the quorum responds":       {isWhole(allAreSilent), true},
+		"a silent leader, quorum unread": {isWhole(broker3IsSilent, quorumIsUnread), true},
+		"no leader, and then no contact": {isWhole(offline, allAreSilent, quorumIsUnread), true},
 
 		"only under-replicated":          {isWhole(topic("a", "124", "12", 2)), false},
 		"a silent follower may be alive": {isWhole(noTopic, topic("a", "13", "13", 1), broker3IsSilent), false},
+		"coordsvc has lost all contact":  {isWhole(allAreSilent, quorumIsUnread), false},
 		"it may be another cluster":      {isWhole(offline, twoClusters), false},
 		"the broker is ignored":          {isWhole(noTopic, onFailedDisk, broker3IsSilent, ignoreBroker3), false},
 		"the quorum is ignored":          {judge(nodes("9"), quorumIsDown, ignoreQuorum), false},
