@@ -46,7 +46,8 @@ kafka:
   #request-timeout: 10s
 
   # Version of the first ApiVersions request on a connection. Lower it only if a proxy or broker
-  # closes the connection on this version.
+  # closes the connection on this version. Below 3, coordsvc can't notice a broker that has stopped
+  # applying metadata.
   #max-api-versions: 3
 
   tls:
