@@ -64,8 +64,8 @@ func (r *Report) IsOutage() bool {
 	// If coordsvc has lost contact with the whole cluster during the call, its own network may be at fault. The silence of
 	// the brokers then doesn't show that their partitions are stuck.
 	known := r.damage
-	allBrokersFail := r.facts.Brokers.Without(r.failingBrokers) == nil
-	if allBrokersFail && r.facts.Quorum.NotSeen.Failed {
+	responding := r.facts.Brokers.Where(func(node int32) bool { return r.facts.Evidence.Broker(node).Responds() })
+	if responding == nil && r.facts.Quorum.NotSeen.Failed {
 		known.internal = stuckPartitions{}
 		known.user = stuckPartitions{}
 	}

@@ -90,6 +90,7 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 	}
 	ignoreQuorum := func(c *cluster) { c.options.IgnoreQuorum = true }
 	quorumIsUnread := func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: wasReset} }
+	broker1IsNotChecked := func(c *cluster) { c.Evidence.Set(1, partitions.Broker{State: partitions.BrokerNotChecked}) }
 	allAreSilent := func(c *cluster) {
 		for _, node := range c.Brokers {
 			c.Evidence.Set(node, silent)
@@ -111,12 +112,13 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		"a silent leader, quorum unread": {isWhole(broker3IsSilent, quorumIsUnread), true},
 		"no leader, and then no contact": {isWhole(offline, allAreSilent, quorumIsUnread), true},
 
-		"only under-replicated":          {isWhole(topic("a", "124", "12", 2)), false},
-		"a silent follower may be alive": {isWhole(noTopic, topic("a", "13", "13", 1), broker3IsSilent), false},
-		"coordsvc has lost all contact":  {isWhole(allAreSilent, quorumIsUnread), false},
-		"it may be another cluster":      {isWhole(offline, twoClusters), false},
-		"the broker is ignored":          {isWhole(noTopic, onFailedDisk, broker3IsSilent, ignoreBroker3), false},
-		"the quorum is ignored":          {judge(nodes("9"), quorumIsDown, ignoreQuorum), false},
+		"only under-replicated":           {isWhole(topic("a", "124", "12", 2)), false},
+		"a silent follower may be alive":  {isWhole(noTopic, topic("a", "13", "13", 1), broker3IsSilent), false},
+		"coordsvc has lost all contact":   {isWhole(allAreSilent, quorumIsUnread), false},
+		"no contact, and one not checked": {isWhole(allAreSilent, broker1IsNotChecked, quorumIsUnread), false},
+		"it may be another cluster":       {isWhole(offline, twoClusters), false},
+		"the broker is ignored":           {isWhole(noTopic, onFailedDisk, broker3IsSilent, ignoreBroker3), false},
+		"the quorum is ignored":           {judge(nodes("9"), quorumIsDown, ignoreQuorum), false},
 	} {
 		require.Equal(t, c.want, c.got.IsOutage(), "%s: %s", name, c.got.Message)
 	}
