@@ -212,6 +212,7 @@ func TestCommandsDoNotMisleadIfABrokerDisconnectsOrStopsResponding(t *testing.T)
 		{"stale", service, fault{"ApiVersions", closed, 0, 1, 3}, ""},
 		{"staging", stop, fault{"ApiVersions", closed, 0, 1, 3}, "SAFE"},
 		{"staging", whole, fault{"ApiVersions", closed, 1, always, 0}, ""},
+		{"behind", whole, fault{"ListGroups", silenced, 0, 1, 1}, "whole=false"},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, 1, 3}, "NOT_SAFE PARTITIONS_CHANGED"},
 		{"one-resized", stop, fault{"FindCoordinator", closed, 0, always, 3}, "UNKNOWN"},
 		{"one-stricter", stop, fault{"DescribeConfigs", closed, 0, always, 3}, "UNKNOWN"},

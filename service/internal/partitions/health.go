@@ -87,10 +87,13 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 // Blocking returns the followers that seem to be dead but are still in the ISR. One such follower holds up every write
 // with acks=all, such as an offset commit, because the write waits for the whole ISR.
 func (p *Partition) Blocking(e *Evidence) Nodes {
-	// A follower that doesn't respond to coordsvc may still be alive. It counts as dead if it is also behind
-	// on the KRaft metadata log. While the quorum or ZooKeeper is down (Frozen), that second sign is
-	// unavailable, so not responding is enough.
-	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
+	// A follower that doesn't respond to coordsvc may still be alive. It counts as dead if it is also behind on the KRaft
+	// metadata log, unless it has answered other requests. While the quorum or ZooKeeper is down (Frozen), that second sign
+	// is unavailable, so not responding is enough.
+	return p.SilentFollowers(e).Where(func(node int32) bool {
+		seemsDead := e.Behind.Has(node) && e.Broker(node).Remedy != TryLonger
+		return e.Frozen || seemsDead
+	})
 }
 
 // onFailedDisks returns the replicas that are offline although their brokers are running. A replica in the ISR doesn't

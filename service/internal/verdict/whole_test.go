@@ -83,6 +83,9 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		c.Evidence.Set(3, silent)
 		c.Evidence.Behind = nodes("3")
 	}
+	answersOthers := func(c *cluster) {
+		c.Evidence.Set(3, partitions.Broker{State: partitions.BrokerSilent, Remedy: partitions.TryLonger})
+	}
 	refuses := func(c *cluster) { c.Topics[0].Responses = inspect.Responses{0: partitions.Refuses} }
 	quorumIsDown := func(c *cluster) {
 		c.Quorum = &inspect.Quorum{NotSeen: wasReset, Silent: true}
@@ -116,6 +119,7 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		"a silent follower may be alive":  {isWhole(noTopic, topic("a", "13", "13", 1), broker3IsSilent), false},
 		"coordsvc has lost all contact":   {isWhole(allAreSilent, quorumIsUnread), false},
 		"no contact, and one not checked": {isWhole(allAreSilent, broker1IsNotChecked, quorumIsUnread), false},
+		"a follower missed one request":   {isWhole(noTopic, topic("a", "13", "13", 1), silentFollower, answersOthers), false},
 		"it may be another cluster":       {isWhole(offline, twoClusters), false},
 		"the broker is ignored":           {isWhole(noTopic, onFailedDisk, broker3IsSilent, ignoreBroker3), false},
 		"the quorum is ignored":           {judge(nodes("9"), quorumIsDown, ignoreQuorum), false},
