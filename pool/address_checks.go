@@ -95,7 +95,7 @@ func (c *Cluster) checkBootstrap() *check {
 // id yet, compareBootstrap first fetches one. The pool then rejects connections to any cluster with a different id.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
-		if _, err := c.learnBrokers(c.base); err != nil {
+		if _, err := c.learnBrokers(c.base, Want{}); err != nil {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if KindOf(err) != Unsupported {

@@ -109,7 +109,7 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	if c.knows(node) {
 		return nil
 	}
-	resp, err := c.learnBrokers(ctx)
+	resp, err := c.learnBrokers(ctx, Want{Avoid: c.unawareOf(node)})
 	if err != nil {
 		return err
 	}
@@ -124,9 +124,34 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	return c.notListed(&Want{Node: &node})
 }
 
-// learnBrokers asks any broker for Metadata now, and updates the pool's brokers from the response.
-func (c *Cluster) learnBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
-	resp, asked, err := c.askForBrokers(ctx, Want{}, c.cfg.MaxWaiters)
+// unawareOf returns the addresses of the connected brokers that seem to have missed that a node joined. Their last
+// Metadata omitted the node, although another broker's listed it.
+func (c *Cluster) unawareOf(node int32) (addrs []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	aware := 0
+	for _, b := range c.brokers {
+		switch {
+		case b.open() == 0:
+		case b.lastBrokerList.addrOf(node) == "":
+			addrs = append(addrs, b.addr)
+		default:
+			aware++
+		}
+	}
+
+	// If the pool has seen the node leave, the stale brokers may be those that still list it. So they need a majority.
+	_, hasLeft := c.departed[node]
+	mayStillBeGone := hasLeft && aware <= len(addrs)
+	if aware == 0 || mayStillBeGone {
+		return nil
+	}
+	return addrs
+}
+
+// learnBrokers asks a broker that matches want for Metadata now, and updates the pool's brokers from the response.
+func (c *Cluster) learnBrokers(ctx context.Context, want Want) (*kafkawire.MetadataResponse, error) {
+	resp, asked, err := c.askForBrokers(ctx, want, c.cfg.MaxWaiters)
 	if err != nil {
 		return nil, err
 	}

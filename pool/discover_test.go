@@ -377,6 +377,43 @@ func TestOneBrokerWithStaleMetadataCannotRemoveAnotherFromThePool(t *testing.T) 
 	})
 }
 
+// Broker 2 has stale metadata. It answers faster than broker 1, so the pool would rather ask it.
+func TestPoolLocatesANewBrokerThatAStaleBrokerOmits(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		formCluster(stubs[:2]...)
+		stubs[0].On(metadata, kafkatest.After(5*time.Millisecond, kafkatest.Default))
+		c := newCluster(t, network, kafkatest.Addrs(stubs[:2]...))
+		c.Start()
+		time.Sleep(time.Second)
+		require.ErrorIs(t, c.locate(t.Context(), 3), ErrUnknownBroker)
+
+		stubs[0].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
+		_, _, err := c.askForBrokers(t.Context(), Want{Addr: stubs[0].Addr()}, 1)
+		require.NoError(t, err)
+
+		require.NoError(t, c.locate(t.Context(), 3))
+	})
+}
+
+func TestPoolBelievesOnlyAMajorityThatABrokerHasReturned(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 4, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs[:3]...))
+		c.Start()
+		time.Sleep(10 * time.Second)
+		formCluster(stubs[:3]...)
+		time.Sleep(time.Minute)
+
+		for n, want := range [][]string{nil, {stubs[2].Addr()}} {
+			stubs[n].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker())
+			_, _, err := c.askForBrokers(t.Context(), Want{Addr: stubs[n].Addr()}, 1)
+			require.NoError(t, err)
+			require.Equal(t, want, c.unawareOf(4))
+		}
+	})
+}
+
 // A broker that has just started returns an empty broker list. Kafka 0.8.2 keeps doing so until the cluster has a topic.
 // The pool must keep the bootstrap address, and soon ask for the list again.
 func TestMetadataWithAnEmptyBrokerListIsRetriedSoon(t *testing.T) {
