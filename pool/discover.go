@@ -124,8 +124,8 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	return c.notListed(&Want{Node: &node})
 }
 
-// unawareOf returns the addresses of the connected brokers that seem to have missed that a node joined. Their last
-// Metadata omitted the node, although another broker's listed it.
+// unawareOf returns the addresses of the connected brokers that may have missed that a node joined. They have not
+// listed the node, although another broker has.
 func (c *Cluster) unawareOf(node int32) (addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,10 +133,10 @@ func (c *Cluster) unawareOf(node int32) (addrs []string) {
 	for _, b := range c.brokers {
 		switch {
 		case b.open() == 0:
-		case b.lastBrokerList.addrOf(node) == "":
-			addrs = append(addrs, b.addr)
-		default:
+		case b.lastBrokerList.addrOf(node) != "":
 			aware++
+		case b.discovered: // Want.Avoid would raise the rank of a load balancer's address
+			addrs = append(addrs, b.addr)
 		}
 	}
 

@@ -398,19 +398,37 @@ func TestPoolLocatesANewBrokerThatAStaleBrokerOmits(t *testing.T) {
 
 func TestPoolBelievesOnlyAMajorityThatABrokerHasReturned(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 4, kafkatest.StubConfig{Network: network})
-		c := newCluster(t, network, kafkatest.Addrs(stubs[:3]...))
+		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs[:4]...))
 		c.Start()
 		time.Sleep(10 * time.Second)
-		formCluster(stubs[:3]...)
+		formCluster(stubs[:4]...)
 		time.Sleep(time.Minute)
 
-		for n, want := range [][]string{nil, {stubs[2].Addr()}} {
-			stubs[n].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker())
+		for n, want := range [][]string{nil, nil, {stubs[3].Addr()}} {
+			stubs[n].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker(), stubs[4].Broker())
 			_, _, err := c.askForBrokers(t.Context(), Want{Addr: stubs[n].Addr()}, 1)
 			require.NoError(t, err)
-			require.Equal(t, want, c.unawareOf(4))
+			require.Equal(t, want, c.unawareOf(5))
 		}
+	})
+}
+
+func TestUnadvertisedAddressIsNotCountedAsAStaleBroker(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		broker, balancer := stubs[0], stubs[1]
+		broker.SetBrokers(broker.Broker())
+		balancer.SetBrokers(broker.Broker())
+		c := newCluster(t, network, kafkatest.Addrs(balancer))
+		c.Start()
+		time.Sleep(time.Second)
+
+		broker.SetBrokers(broker.Broker(), stubs[2].Broker())
+		_, _, err := c.askForBrokers(t.Context(), Want{Addr: broker.Addr()}, 1)
+		require.NoError(t, err)
+
+		require.Empty(t, c.unawareOf(3))
 	})
 }
 
