@@ -94,9 +94,11 @@ type ageProof struct {
 
 // Decode implements [kafkawire.Response].
 func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
-	hasTopics := false // checked before Decode, because decoded topics take many times their size in memory
+	hasTopics := false
 	err := p.DecodeEachTopic(src, v, func(*kafkawire.MetadataTopic) { hasTopics = true })
-	if err == nil && !hasTopics && p.MetadataResponse.Decode(src, v) == nil {
+
+	// Unlike DecodeEachTopic, Scan fails if bytes are left over.
+	if err == nil && !hasTopics && p.Scan(src, v, func(*kafkawire.MetadataTopic, int) {}) == nil {
 		return nil
 	}
 
