@@ -133,16 +133,19 @@ func (c *Cluster) unawareOf(node int32) (addrs []string) {
 	for _, b := range c.brokers {
 		switch {
 		case b.open() == 0:
+		case c.isFallback(b): // it may be a load balancer, which leads to a broker that is already counted
 		case b.lastBrokerList.addrOf(node) != "":
 			aware++
-		case b.discovered: // Want.Avoid would raise the rank of a load balancer's address
+		default:
 			addrs = append(addrs, b.addr)
 		}
 	}
 
-	// If the pool has seen the node leave, the stale brokers may be those that still list it. So they need a majority.
+	// If the node has left, the stale brokers may be those that still list it. So they need a majority. Without
+	// discovery, the pool doesn't record which nodes have left.
 	_, hasLeft := c.departed[node]
-	mayStillBeGone := hasLeft && aware <= len(addrs)
+	mayHaveLeft := hasLeft || !c.cfg.DiscoverBrokers
+	mayStillBeGone := mayHaveLeft && aware <= len(addrs)
 	if aware == 0 || mayStillBeGone {
 		return nil
 	}

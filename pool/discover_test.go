@@ -396,6 +396,38 @@ func TestPoolLocatesANewBrokerThatAStaleBrokerOmits(t *testing.T) {
 	})
 }
 
+// Broker 1 has stale metadata. It answers faster than all the others, which are behind a slow link.
+func TestPoolWithoutDiscoveryLocatesABrokerThatAStaleBrokerOmits(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 150, kafkatest.StubConfig{Network: network})
+		stubs[0].SetBrokers(stubs[0].Broker(), stubs[1].Broker())
+		for _, stub := range stubs[1:] {
+			stub.On(metadata, kafkatest.After(200*time.Millisecond, kafkatest.Default))
+		}
+		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
+		c.Start()
+		time.Sleep(time.Second)
+
+		require.NoError(t, c.locate(t.Context(), 150))
+	})
+}
+
+// Broker 1 has stale metadata, in which the address of broker 3 still belongs to node 4. It is the slowest to answer.
+func TestPoolWithoutDiscoveryDoesNotPreferTheOnlyBrokerThatListsANode(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		former := stubs[2].Broker()
+		former.NodeID = 4
+		stubs[0].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), former)
+		stubs[0].On(metadata, kafkatest.After(200*time.Millisecond, kafkatest.Default))
+		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
+		c.Start()
+		time.Sleep(time.Second)
+
+		require.ErrorIs(t, c.locate(t.Context(), 4), ErrUnknownBroker)
+	})
+}
+
 func TestPoolBelievesOnlyAMajorityThatABrokerHasReturned(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
@@ -426,6 +458,24 @@ func TestUnadvertisedAddressIsNotCountedAsAStaleBroker(t *testing.T) {
 
 		broker.SetBrokers(broker.Broker(), stubs[2].Broker())
 		_, _, err := c.askForBrokers(t.Context(), Want{Addr: broker.Addr()}, 1)
+		require.NoError(t, err)
+
+		require.Empty(t, c.unawareOf(3))
+	})
+}
+
+func TestUnadvertisedAddressDoesNotMakeABrokerLookStale(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		broker, balancer := stubs[0], stubs[1]
+		broker.SetBrokers(broker.Broker())
+		balancer.SetBrokers(broker.Broker())
+		c := newCluster(t, network, kafkatest.Addrs(balancer))
+		c.Start()
+		time.Sleep(time.Second)
+
+		balancer.SetBrokers(broker.Broker(), stubs[2].Broker())
+		_, _, err := c.askForBrokers(t.Context(), Want{Addr: balancer.Addr()}, 1)
 		require.NoError(t, err)
 
 		require.Empty(t, c.unawareOf(3))

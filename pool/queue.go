@@ -249,12 +249,15 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 		return rankCutOff
 	case slices.Contains(want.Avoid, b.addr):
 		return rankCallerAvoids
-	case c.discovered > 0 && !b.discovered:
+	case c.isFallback(b):
 		return rankFallback
 	default:
 		return rankServing
 	}
 }
+
+// isFallback reports whether the pool has discovered brokers, and b is not one of them. The caller holds c.mu.
+func (c *Cluster) isFallback(b *broker) bool { return c.discovered > 0 && !b.discovered }
 
 // nextIdle chooses the broker whose idle connection a caller should get, or returns nil if the caller must
 // wait. Among the connected brokers that suit want, it considers only those with the best rank (see
