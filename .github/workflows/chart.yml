@@ -8,15 +8,13 @@ on:
     paths:
       - deploy/helm/**
       - tools/kubernetes/**
-      - tools/helm3/**
-      - tools/helm4/**
+      - tools/helm/**
       - .github/workflows/chart.yml
   pull_request:
     paths:
       - deploy/helm/**
       - tools/kubernetes/**
-      - tools/helm3/**
-      - tools/helm4/**
+      - tools/helm/**
       - .github/workflows/chart.yml
   schedule:
     - cron: '17 4 * * 1' # every Monday
