@@ -23,7 +23,7 @@ func TestPackageInitializationUsesLittleMemory(t *testing.T) {
 	plain := program
 	if len(buildFlags) > 0 {
 		plain = filepath.Join(t.TempDir(), "coordsvc")
-		out, err := buildProgram(plain)
+		out, err := buildProgram(plain, "-race=false") // overrides -race in GOFLAGS
 		require.NoError(t, err, "%s", out)
 	}
 
