@@ -121,6 +121,18 @@ func (l *link) loseRequests(lose func(addr string, key kafkawire.APIKey) bool) {
 	l.lose = lose
 }
 
+// alsoLose drops all requests of one API for a while, in addition to the requests that the link already drops.
+func (l *link) alsoLose(api kafkawire.APIKey, d time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	end := time.Now().Add(d)
+	lose := l.lose
+	l.lose = func(addr string, key kafkawire.APIKey) bool {
+		isDropped := key == api && time.Now().Before(end)
+		return isDropped || lose != nil && lose(addr, key)
+	}
+}
+
 // repair ends all faults.
 func (l *link) repair() {
 	l.mu.Lock()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // On a slow network, two seconds without a response don't prove that a broker has failed.
@@ -41,6 +42,20 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWithoutTheQuorumOnlyAnUnexplainedDelaySuggestsAHang(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		i, view := newFakeCluster(t).view(t)
+		require.Equal(t, partitions.QuorumUnknown, view.statusInQuorum(3))
+		causeOf := func(err error) string { return i.observe(view, 3, err).Broker().Cause }
+
+		require.Contains(t, causeOf(context.DeadlineExceeded), "is hung")
+		require.Contains(t, causeOf(&pool.Error{Kind: pool.Unreachable, Err: pool.ErrStillConnecting}), "is hung")
+		require.NotContains(t, causeOf(&pool.Error{Kind: pool.Timeout, Err: new(pool.QuotaError)}), "is hung")
+		require.NotContains(t, causeOf(&pool.Error{Kind: pool.Timeout, Err: new(pool.OverdueError)}), "is hung")
+		require.NotContains(t, causeOf(&pool.Error{Kind: pool.Exhausted, Err: new(reads.MemoryError)}), "is hung")
+	})
 }
 
 // While the controller quorum is down, the pool may briefly remove a broker from its list. A request to that broker then

@@ -51,7 +51,7 @@ var conditions = []condition{
 	{name: "starting, and reading the metadata log", replies: []Reply{ReplyUnreachable, ReplyUnanswered}, quorum: QuorumCatchingUp, state: BrokerDown, says: `Wait until`, harmfulAdvice: unconditionalRestart},
 	{name: "without the listener", replies: []Reply{ReplyUnreachable}, quorum: QuorumHears, replicates: true, state: BrokerNotChecked, says: "listener", harmfulAdvice: anyRestart},
 	{name: "rejecting the login", replies: []Reply{ReplyOwnTrouble}, listed: true, state: BrokerNotChecked, harmfulAdvice: anyRestart},
-	{name: "behind a slow link, with ZooKeeper", replies: []Reply{ReplyOutOfTime}, listed: true, state: BrokerNotChecked, says: `ran out of time $`},
+	{name: "behind a slow link, with ZooKeeper", replies: []Reply{ReplyOutOfTime}, listed: true, state: BrokerNotChecked, says: `probably too short, unless a broker is hung`},
 	{name: "crashed seconds ago", replies: []Reply{ReplyRefused}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: `just crashed.*firewall`},
 	{name: "crashed during the call", replies: []Reply{ReplyRefused, ReplyUnreachable}, listed: true, quorum: QuorumHears, answersOthers: true, state: BrokerNotChecked, says: `just crashed`},
 	{name: "crashed during the call, with ZooKeeper", replies: []Reply{ReplyUnreachable}, listed: true, answersOthers: true, state: BrokerSilent, says: `start it if it has stopped`},
@@ -81,6 +81,7 @@ func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice strin
 	o := Observation{Node: 2, Reply: reply, Listed: c.listed, Quorum: quorum, Replicates: c.replicates, AnswersOthers: c.answersOthers, HasWorked: true}
 	if reply == ReplyOutOfTime {
 		o.Cause = "the call ran out of time"
+		o.UnexplainedDelay = true
 	}
 	b = o.Broker()
 	e := new(Evidence)
@@ -109,6 +110,14 @@ func TestUnknownQuorumStateDoesNotLeadToHarmfulRestartAdvice(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A call that is short of time may fail to read the controller quorum too, and a ZooKeeper cluster has no such quorum.
+func TestTimeoutMayMeanAHangWhateverTheQuorumShows(t *testing.T) {
+	for _, quorum := range []Hearing{QuorumUnknown, QuorumSilent, QuorumHears, QuorumCatchingUp, QuorumLost, QuorumOmits} {
+		o := Observation{Reply: ReplyOutOfTime, Listed: true, Quorum: quorum, UnexplainedDelay: true}
+		assert.Contains(t, o.Broker().Cause, "is hung", quorum)
 	}
 }
 
