@@ -42,14 +42,19 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 
 				c.fault(l, 2)
 				time.Sleep(8 * time.Second)
-				for range 60 {
+				const lookups = 60
+				requests := 0
+				for range lookups {
 					before := l.requestCount()
 					result := lookUpKey(t, s).GetResult()
 					require.EqualValues(t, 2, result.GetCoordinator().GetNodeId())
 					require.Contains(t, result.GetWarning(), "Kafka reports broker 2 as the coordinator, but coordsvc can no longer reach it: "+c.cause)
-					require.LessOrEqual(t, l.requestCount()-before, 2, "the only requests are the lookup and perhaps a ping")
+					requests += l.requestCount() - before
 					time.Sleep(time.Second)
 				}
+				// The pool's background requests can coincide with a lookup, so limit the total instead of each lookup's count.
+				require.Less(t, requests, lookups*3/2, "the warning must not cost a request")
+
 				all, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(20)})
 				require.NoError(t, err)
 				for _, r := range all.GetResults() {
