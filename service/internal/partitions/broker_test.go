@@ -121,6 +121,17 @@ func TestTimeoutMayMeanAHangWhateverTheQuorumShows(t *testing.T) {
 	}
 }
 
+// A hung broker can tie up all connections to it, so even a wait for a free connection may mean a hang.
+func TestAnyTimeoutMayMeanAHangIfTheQuorumHearsTheBroker(t *testing.T) {
+	o := Observation{Reply: ReplyOutOfTime, Listed: true, Quorum: QuorumHears, AnswersOthers: true}
+	require.Contains(t, o.Broker().Cause, "is hung")
+}
+
+func TestTimeoutDoesNotHideThatThePoolDroppedTheBroker(t *testing.T) {
+	o := Observation{Reply: ReplyOutOfTime, Listed: true, Quorum: QuorumSilent, UnexplainedDelay: true, Dropped: true}
+	require.True(t, o.Broker().Dropped)
+}
+
 func TestStartingBrokerIsDistinguishedFromADeadOne(t *testing.T) {
 	for quorum, want := range map[Hearing]bool{QuorumHears: true, QuorumCatchingUp: true, QuorumLost: false, QuorumOmits: false, QuorumUnknown: false, QuorumSilent: false} {
 		require.Equal(t, want, Observation{Reply: ReplyUnreachable, Quorum: quorum}.Broker().IsStarting(), quorum)
