@@ -23,7 +23,7 @@ const (
 // kept matches the environment variables that tests keep: variables needed to find and run programs, and the tests' own
 // options. It is an allowlist, because a denylist would miss the variables that a new dependency reads.
 var kept = regexp.MustCompile(`^(PATH|TMPDIR|LD_LIBRARY_PATH|JAVA_HOME|GORACE|GOCOVERDIR|` +
-	`COORDSVC_TEST_.*|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
+	`COORDSVC_TEST_(CHROMIUM|INSIDE|PROMTOOL|PYTHON)|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
 
 var (
 	original = os.Environ()
@@ -86,14 +86,4 @@ func Tool(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd.Env = append(cmd.Env, original...)
 
 	return cmd
-}
-
-// Size chooses how much work a test does. It returns its first argument by default, to keep "go test" fast, and its
-// second argument under "make test-full-size". If a test calls Size, add the test to FULL_SIZE in the Makefile.
-func Size[T any](quick, full T) T {
-	if os.Getenv("COORDSVC_TEST_FULL_SIZE") != "" {
-		return full
-	}
-
-	return quick
 }
