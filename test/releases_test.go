@@ -61,6 +61,7 @@ var releases = []release{
 	{version: "2.8.2", highest: 3, shareError: unsupportedType},
 	{version: "3.0.2", highest: 4, shareError: unsupportedType, brokers: 3, stopsBroker: true},
 	{version: "3.7.2", highest: 4, shareError: unsupportedType},
+	{version: "3.8.1", highest: 5, shareError: unsupportedType},
 	{version: "3.9.2", highest: 6, shareError: notAvailable},
 	{version: "4.4.0", highest: 6, brokers: 3, bulk: 5_000, partitions: 50},
 }

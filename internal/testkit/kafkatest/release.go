@@ -15,7 +15,7 @@ import (
 // topic when a Metadata request names it.
 var Releases = []string{
 	"0.8.2.2", "0.9.0.1", "0.10.1.1", "0.10.2.2", "1.1.1", "2.3.1",
-	"2.4.1", "2.7.2", "2.8.2", "3.0.2", "3.7.2", "3.9.2", "4.4.0",
+	"2.4.1", "2.7.2", "2.8.2", "3.0.2", "3.7.2", "3.8.1", "3.9.2", "4.4.0",
 }
 
 // Selected returns the Kafka versions in KAFKA_VERSIONS, such as "4.4.0,2.8.2", or all Releases if the variable is
