@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 var (
@@ -26,7 +27,7 @@ var (
 	repeats   = flag.Int("repeats", 1, "number of faults in each state with a quick restart or a brief pause")
 )
 
-// fixedSeeds are the seeds that run in CI. Each seed selects a cluster configuration and its faults.
+// fixedSeeds are the seeds that "make test-kafka" runs. Each seed selects a cluster configuration and its faults.
 var fixedSeeds = []uint64{
 	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
 	48,  // 4.4.0: a damaged partition, and a broker that is cut off
@@ -44,6 +45,7 @@ var fixedSeeds = []uint64{
 // TestKafkaDrill injects faults into real Kafka clusters. It uses an ordinary Kafka client to find out what still works,
 // and checks that coordsvc's answers agree. The package comment has the details.
 func TestKafkaDrill(t *testing.T) {
+	testenv.RequireFullRun(t)
 	kafkatest.RequireReal(t)
 	require.Positive(t, *repeats, "-repeats")
 	seeds := chooseSeeds(t)

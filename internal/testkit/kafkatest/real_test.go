@@ -17,6 +17,7 @@ import (
 // pauses, resumes and kills one broker, which must stop being returned as a coordinator. Finally, it restarts that broker
 // on the same port with a newer version.
 func TestKafkaClusterWithMixedVersionsSurvivesABrokerKillAndUpgrade(t *testing.T) {
+	testenv.RequireFullRun(t)
 	RequireReal(t, "2.8.2", "3.7.2")
 	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, Partitions: FewPartitions, SessionTimeout: 3 * time.Second})
 	require.NoError(t, c.Warm(t.Context()))
@@ -63,6 +64,7 @@ func keyOf(t *testing.T, b *Broker, node int32) string {
 
 // The fields of Options are enough to set up a second listener and its SCRAM users.
 func TestKafkaBrokerStartsWithAnExtraListenerThatRequiresSASL(t *testing.T) {
+	testenv.RequireFullRun(t)
 	RequireReal(t, "4.4.0")
 	const scram = "listener.name.clients.scram-sha-256.sasl.jaas.config"
 	c := Start(t, Options{
@@ -83,6 +85,7 @@ func TestKafkaBrokerStartsWithAnExtraListenerThatRequiresSASL(t *testing.T) {
 
 // If a broker cannot start, the error includes the end of its log, and no process is left running.
 func TestKafkaLaunchWithAnInvalidConfigFailsAndLeavesNoProcess(t *testing.T) {
+	testenv.RequireFullRun(t)
 	for _, test := range []struct{ version, property, value, says string }{
 		{"4.4.0", "num.io.threads", "none", "storage format"},
 		{"4.4.0", "authorizer.class.name", "no.such.Class", "no.such.Class"},
@@ -108,6 +111,7 @@ func TestKafkaProcessesExitWhenTheTestBinaryIsKilled(t *testing.T) {
 		require.NoError(t, err)
 		select {}
 	}
+	testenv.RequireFullRun(t)
 	RequireReal(t, "1.1.1")
 	dir := t.TempDir()
 	cmd := testenv.Tool(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
