@@ -95,7 +95,7 @@ func statusLineFor(address, raw string) (string, error) {
 		return "", err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
 	go func() { _, _ = io.WriteString(conn, raw) }()
 	status := make([]byte, len("HTTP/1.1 400"))
 	_, err = io.ReadFull(conn, status)

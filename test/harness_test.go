@@ -57,11 +57,16 @@ func buildProgram(path string, flags ...string) ([]byte, error) {
 	return testenv.Tool(context.Background(), "go", args...).CombinedOutput()
 }
 
-// command prepares to run coordsvc. It removes all COORDSVC_ variables from the environment, because coordsvc would
-// reject variables like COORDSVC_TEST_COST as unknown settings.
+// callTimeoutEnv gives each call enough time to finish on a slow machine. The full run keeps coordsvc's default, because
+// some of its tests check that calls succeed within that time. A test that waits for a timeout should set its own.
+var callTimeoutEnv = "COORDSVC_LOOKUP_DEFAULT_TIMEOUT=" + testenv.Size("30s", "5s")
+
+// command prepares to run coordsvc. It removes the test's COORDSVC_ variables from the environment, because coordsvc would
+// reject variables like COORDSVC_TEST_ALL as unknown settings.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
+	cmd.Env = append(cmd.Env, callTimeoutEnv)
 	return cmd
 }
 
@@ -108,8 +113,8 @@ func serve(t testing.TB, bootstrap []string, flags ...string) *process {
 	case err := <-p.exited:
 		p.exited <- err
 		t.Fatalf("coordsvc serve ended: %v\n%s", err, p.logged())
-	case <-time.After(30 * time.Second):
-		t.Fatalf("coordsvc serve is not listening after 30 s\n%s", p.logged())
+	case <-time.After(time.Minute):
+		t.Fatalf("coordsvc serve is not listening after a minute\n%s", p.logged())
 	}
 	return p
 }
@@ -147,7 +152,7 @@ func (p *process) stop(t testing.TB) {
 			t.Errorf("coordsvc serve ended with %v\n%s", err, p.logged())
 		}
 		p.exited <- err
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		_ = p.cmd.Process.Kill()
 		t.Errorf("coordsvc serve did not stop\n%s", p.logged())
 	}
@@ -166,7 +171,7 @@ func (p *process) ready(t testing.TB) {
 		}
 		defer resp.Body.Close()
 		return resp.StatusCode == http.StatusOK
-	}, 20*time.Second, 20*time.Millisecond, "not ready\n%s", p.logged())
+	}, time.Minute, 20*time.Millisecond, "not ready\n%s", p.logged())
 }
 
 // adminNumber fetches a page from the admin port, and returns the number that the pattern's first group captures.

@@ -40,7 +40,7 @@ func TestKafkaFaultsAreDiagnosedOnAClusterWithACLs(t *testing.T) {
 
 	t.Run("ok-to-stop names the missing ACLs", func(t *testing.T) {
 		o := newOperator(t, cluster)
-		aclsHideFacts(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "3s")...))
+		aclsHideFacts(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "20s")...))
 	})
 	t.Run("the suggested ACL command grants access", func(t *testing.T) {
 		adviceRemovesADenial(t, newOperator(t, cluster).on("CLIENTS", append(as("team"), "--timeout", "20s")...))
@@ -130,7 +130,7 @@ func controllersStop(t *testing.T, o operator) {
 	require.Contains(t, text, "controller 9 is down")
 
 	o.cluster.Controller(8).Kill()
-	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // drops the operator's usual --timeout 20s, so the shorter default applies
+	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries", "--timeout", "5s") // without a quorum, the command waits for its timeout
 	quick.expect("UNKNOWN QUORUM_SILENT", "2")
 	code, text = quick.run("ok-to-stop", "2")
 	require.Equal(t, 1, code, "ok-to-stop must fail without --strict too: %s", text)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
@@ -39,7 +40,10 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 		before[keyType] = oneByOne(ctx, t, cluster, keyType, keys)
 		sent.keys.Store(0)
 		require.Equal(t, before[keyType], findInOneCall(ctx, t, finder, keyType, keys), keyType)
-		require.Less(t, int(sent.keys.Load()), 1_000, "%v: keys sent", keyType)
+		t.Run(fmt.Sprintf("%v/few keys are sent", keyType), func(t *testing.T) {
+			testenv.RequireFullRun(t) // the Finder gives up the shortcut if a broker needs more than a second
+			require.Less(t, int(sent.keys.Load()), 1_000)
+		})
 	}
 
 	stopped := make(chan error, 1)

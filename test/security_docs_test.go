@@ -32,10 +32,10 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	script = strings.ReplaceAll(script, "localhost:9092", kafkatest.ReserveAddr(t))
 
 	dir := t.TempDir()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir, cmd.WaitDelay = dir, time.Second // don't wait for a service that a failed script has left running
+	cmd.Dir, cmd.WaitDelay = dir, 30*time.Second // don't wait for a service that a failed script has left running
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"),
 		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
