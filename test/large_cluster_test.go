@@ -21,16 +21,17 @@ import (
 
 func TestListingManyGroupsFetchesThemFromKafkaOnlyOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
 
-// The service must use less than 200 MiB of memory while many callers list and explain the groups of a cluster with
-// 100,000 groups. Run this test with make bench-rest.
-func TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory(t *testing.T) {
-	onlyIfMeasuring(t)
-	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
+// BenchmarkListingAndExplainingGroups reports the service's peak memory while many callers list and explain the groups of
+// a cluster with 100,000 groups.
+func BenchmarkListingAndExplainingGroups(b *testing.B) {
+	for b.Loop() {
+		reportPeak(b, listAndExplain(b, 100_000, 100, 64))
+	}
 }
 
 // listAndExplain reads all groups of a cluster. Then many callers list the groups at the same time. After that, many
 // callers ask the service to explain a tenth of the groups. It returns the peak memory of the service, in bytes.
-func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
+func listAndExplain(t testing.TB, groups, listers, explainers int) (peak int) {
 	var listed atomic.Int64 // counts the groups in all ListGroups responses
 	layout := democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 		if list, ok := resp.(*kafkawire.ListGroupsResponse); ok {

@@ -33,7 +33,7 @@ type load struct {
 
 // startLoad starts goroutines that call the given function repeatedly, with a pause after each call. They stop when the
 // test ends, at the latest.
-func startLoad(t *testing.T, callers int, pause time.Duration, ask func(ctx context.Context, caller int)) *load {
+func startLoad(t testing.TB, callers int, pause time.Duration, ask func(ctx context.Context, caller int)) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &load{cancel: cancel}
@@ -125,7 +125,7 @@ func (f *failures) add(format string, args ...any) {
 	}
 }
 
-func (f *failures) report(t *testing.T) {
+func (f *failures) report(t testing.TB) {
 	t.Helper()
 	f.mu.Lock()
 	defer f.mu.Unlock()

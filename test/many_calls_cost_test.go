@@ -18,17 +18,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
-
-func onlyIfMeasuring(t *testing.T) {
-	if os.Getenv("COORDSVC_TEST_COST") == "" {
-		t.Skip("measures only with COORDSVC_TEST_COST=1 (make bench-rest)")
-	}
-}
 
 // inContainer sets GOMEMLIMIT for the processes that the test starts afterward, as if their container had the given
 // memory limit in MiB.
-func inContainer(t *testing.T, mib int) {
+func inContainer(t testing.TB, mib int) {
 	t.Setenv("GOMEMLIMIT", fmt.Sprintf("%dMiB", min(mib*9/10, mib-32)))
 }
 
@@ -77,7 +72,7 @@ const allowedExcessRSS = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.
 func TestCostOfConcurrentCallsFitsTheContainerMemoryLimit(t *testing.T) {
-	onlyIfMeasuring(t)
+	testenv.RequireFullRun(t)
 	addrs, groups := largeCluster(t, 3, 30_000, 200_000)
 	settings := "clusters:\n"
 	for _, name := range []string{"a", "b", "c"} {
@@ -176,7 +171,7 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 // docs/scaling.md recommends 640 MiB for 500,000 groups, so that must be enough to list them. With less memory, coordsvc
 // may refuse to list them, but it must still stay within its limit.
 func TestCostOfListingHalfAMillionGroupsStaysWithinTheMemoryLimit(t *testing.T) {
-	onlyIfMeasuring(t)
+	testenv.RequireFullRun(t)
 	const groups = 500_000
 	addrs, names := largeCluster(t, 1, groups, 0)
 	lookup, err := json.Marshal(map[string]any{"keys": names[:10_000], "timeout": "30s"})

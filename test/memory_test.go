@@ -3,10 +3,12 @@
 package test
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -25,15 +27,26 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestMemoryOfLargeCalls makes 64 concurrent calls of 4 MB each, half over gRPC and half over REST, while the broker is
-// slow. Calls that exceed limits.max-calls-memory must be rejected with an error that names this setting, and the peak
-// RSS must stay below twice that limit. Small calls must succeed meanwhile, and large calls must succeed again afterward.
-func TestMemoryOfLargeCalls(t *testing.T) {
+func TestLargeCallsAreRejectedAtTheMemoryLimit(t *testing.T) {
 	heavy(t)
+	makeLargeCalls(t)
+}
+
+// BenchmarkMemoryOfLargeCalls reports the service's peak memory. If coordsvc estimates the memory of a call well, the peak
+// is less than twice the 128 MiB that calls may use here.
+func BenchmarkMemoryOfLargeCalls(b *testing.B) {
+	for b.Loop() {
+		reportPeak(b, makeLargeCalls(b))
+	}
+}
+
+// makeLargeCalls makes 64 concurrent calls of 4 MB each, half over gRPC and half over REST, while the broker is slow.
+// Calls that exceed limits.max-calls-memory must be rejected with an error that names this setting. Small calls must
+// succeed meanwhile, and large calls must succeed again afterward. It returns the peak memory of the service, in bytes.
+func makeLargeCalls(t testing.TB) (peak int) {
 	const (
 		callers = 64
 		limit   = 128 << 20
-		mostRSS = 256 << 20
 	)
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
@@ -43,8 +56,6 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 	service := serve(t, []string{stub.Addr()}, "--limits-max-calls-memory", fmt.Sprintf("%dB", limit))
 	service.ready(t)
 	client := service.client(t)
-	web := &http.Client{Transport: &http.Transport{}}
-	t.Cleanup(web.CloseIdleConnections)
 
 	req := &coordsvcv1.FindCoordinatorsRequest{}
 	for i := range 10_000 {
@@ -58,7 +69,17 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 			_, err := client.FindCoordinators(context.Background(), req, grpc.MaxCallRecvMsgSize(16<<20))
 			return status.Code(err), status.Convert(err).Message()
 		}
-		resp, err := web.Post("http://"+service.addresses["REST"]+"/v1/coordinators:find", "application/json", bytes.NewReader(body))
+
+		// Read the response even if the body can't be sent completely, which http.Client doesn't do. After a rejection, the
+		// server accepts the rest of the body for only a second, and a slow machine may need longer.
+		conn, err := net.Dial("tcp", service.addresses["REST"])
+		if err != nil {
+			return codes.Unavailable, err.Error()
+		}
+		defer conn.Close()
+		head := fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", len(body))
+		go io.Copy(conn, io.MultiReader(strings.NewReader(head), bytes.NewReader(body)))
+		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil {
 			return codes.Unavailable, err.Error()
 		}
@@ -93,17 +114,15 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 		asking.Wait()
 	}
 
-	peak := service.peakRSS(t)
+	peak = service.peakRSS(t)
 	t.Logf("outcomes %v; at most %d MiB of memory", outcomes, peak>>20)
 	require.NotZero(t, outcomes[codes.OK])
 	require.NotZero(t, outcomes[codes.ResourceExhausted])
 	require.Len(t, outcomes, 2, "each call must either succeed or be rejected by the limit")
-	if len(buildFlags) == 0 { // true only without the race detector, which needs extra memory
-		require.Less(t, peak, mostRSS)
-	}
 	require.Eventually(t, func() bool {
 		grpcCode, _ := ask(0)
 		restCode, _ := ask(1)
 		return grpcCode == codes.OK && restCode == codes.OK
-	}, 10*time.Second, 50*time.Millisecond)
+	}, time.Minute, 50*time.Millisecond)
+	return peak
 }

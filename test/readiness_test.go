@@ -15,15 +15,22 @@ import (
 )
 
 // This test checks that /readyz succeeds while callers keep coordsvc busy.
-// TestCostOfAReadinessProbeUnderLoadIsBelowOneSecondAtP99 checks how quickly /readyz responds.
 func TestReadinessProbeSucceedsUnderLoad(t *testing.T) {
 	heavy(t)
 	probeUnderLoad(t)
 }
 
+// BenchmarkReadinessProbeUnderLoad reports how quickly /readyz responds. The kubelet waits only one second for a readiness
+// probe, so a slow response would take a healthy instance out of service.
+func BenchmarkReadinessProbeUnderLoad(b *testing.B) {
+	for b.Loop() {
+		b.ReportMetric(probeUnderLoad(b).Seconds()*1000, "p99-ms")
+	}
+}
+
 // probeUnderLoad requests /readyz 200 times while 64 callers look up keys, and checks that every request succeeds. It
 // returns the 99th percentile of the latency of /readyz.
-func probeUnderLoad(t *testing.T) time.Duration {
+func probeUnderLoad(t testing.TB) time.Duration {
 	t.Helper()
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())

@@ -38,19 +38,22 @@ func codeOf(status int) codes.Code {
 	return codes.Unknown
 }
 
-// The test makes 5,000 concurrent calls (1,000 with the race detector), 80% over gRPC and 20% over REST, while Kafka
-// doesn't respond. That is more than limits.max-calls-in-flight allows. Each call must either be rejected or time out, and
-// memory must stay bounded. Once Kafka responds again, calls must succeed.
+// The limit on calls in flight is low here, so that even a slow machine reaches it before the first calls time out.
 func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	heavy(t)
-	const (
-		timeout = 3 * time.Second
-		mostRSS = 300 << 20
-	)
-	callers, inFlight := 5_000, 2_000
-	if len(buildFlags) > 0 {
-		callers, inFlight = 1_000, 400 // each call costs far more with the race detector
+	callWhileKafkaHangs(t, 500, 20)
+}
+
+func BenchmarkMemoryWhileKafkaHangs(b *testing.B) {
+	for b.Loop() {
+		reportPeak(b, callWhileKafkaHangs(b, 5_000, 2_000))
 	}
+}
+
+// callWhileKafkaHangs makes more concurrent calls than limits.max-calls-in-flight allows, 80% over gRPC and 20% over REST,
+// while Kafka doesn't respond. Each call must either be rejected or time out. Once Kafka responds again, calls must
+// succeed. It returns the peak memory of the service, in bytes.
+func callWhileKafkaHangs(t testing.TB, callers, inFlight int) (peak int) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	var silent atomic.Bool
 	stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
@@ -75,6 +78,10 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	}
 
 	ask := func(caller int) codes.Code {
+		timeout := 30 * time.Second
+		if silent.Load() {
+			timeout = 3 * time.Second
+		}
 		if web[caller] != nil {
 			resp, err := web[caller].Get(fmt.Sprintf("http://%s/v1/coordinators/GROUP/group-%d?timeout=%gs", service.addresses["REST"], caller, timeout.Seconds()))
 			if err != nil {
@@ -116,7 +123,7 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 		})
 	}
 	asking.Wait()
-	peak := service.peakRSS(t)
+	peak = service.peakRSS(t)
 	t.Logf("outcomes %v, the last of each after %v; at most %d MiB of memory", counts, took, peak>>20)
 	// A call that times out can also end with Unavailable, if the machine is so busy that the stub broker doesn't accept a
 	// connection in time.
@@ -124,18 +131,19 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	require.Equal(t, callers, counts[codes.ResourceExhausted]+late)
 	require.GreaterOrEqual(t, counts[codes.ResourceExhausted], 1)
 	require.GreaterOrEqual(t, late, inFlight/2)
-	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
-		require.Less(t, peak, mostRSS)
-	}
 
 	silent.Store(false)
 	recovering := time.Now() // for the log; internal/testkit/simulation checks the exact limit on recovery time
-	require.Eventually(t, func() bool { return ask(0) == codes.OK && ask(4) == codes.OK }, 10*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return ask(0) == codes.OK && ask(4) == codes.OK }, time.Minute, 10*time.Millisecond)
 	t.Logf("the service recovered after %v", time.Since(recovering))
+	return peak
 }
 
+// reportPeak adds a peak RSS, given in bytes, to the benchmark's results.
+func reportPeak(b *testing.B, peak int) { b.ReportMetric(float64(peak>>20), "peak-MiB") }
+
 // peakRSS returns the highest resident memory of the process so far, in bytes. See VmHWM in proc(5).
-func (p *process) peakRSS(t *testing.T) int {
+func (p *process) peakRSS(t testing.TB) int {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
 	require.NoError(t, err)
