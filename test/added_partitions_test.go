@@ -12,11 +12,13 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // Adding partitions to __consumer_offsets would make groups lose their offsets at the next restart. The test checks that
 // coordsvc warns of this, and that the commands in docs/repairs.md preserve the offsets.
 func TestKafkaRepairForAddedPartitionsKeepsCommittedOffsets(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
 		t.Run(version, func(t *testing.T) {

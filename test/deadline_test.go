@@ -11,12 +11,14 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // If a call has a gRPC deadline but no timeout field, the service responds shortly before the deadline. That way the
 // caller still gets the coordinators that were found, and the broker's error for the other keys.
 func TestPartialResultsArriveBeforeTheGRPCDeadline(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {

@@ -15,12 +15,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // When a broker hangs, people open console pages, and each page holds memory while it waits for that broker. Enough memory
 // must remain for ok-to-stop, is-whole and explain.
 func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
+	testenv.RequireFullRun(t)
 	hang := make(chan struct{})
 	groups := democluster.Names(60_000)
 	sick, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 var allRepairs = flag.String("all-repairs", "", "run every repair on these Kafka versions, instead of the first repair on the newest")
@@ -42,6 +43,7 @@ const (
 //   - An export includes group names only if it covers several groups. The function adds a made-up group, so that there
 //     are always at least two.
 func TestKafkaRepairs(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 	repairs := []struct {
 		name string

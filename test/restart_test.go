@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,20 +23,18 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // TestRestarts restarts two coordsvc instances in turn while REST and gRPC callers keep calling, and checks that no call
 // fails. Like a Kubernetes Service or a gRPC client, the callers send new calls only to ready instances, and wait for
-// calls that are already in flight. CI sets COORDSVC_TEST_RESTARTS to do more restarts.
+// calls that are already in flight.
 func TestRestarts(t *testing.T) {
-	restarts, delay := 4, "300ms"
+	testenv.RequireFullRun(t)
+	const restarts = 20
+	delay := "300ms"
 	if len(buildFlags) > 0 {
 		delay = "1s" // with the race detector, callers take longer to notice that an instance is draining
-	}
-	if text := os.Getenv("COORDSVC_TEST_RESTARTS"); text != "" {
-		var err error
-		restarts, err = strconv.Atoi(text)
-		require.NoError(t, err)
 	}
 	fake := kafkatest.Fake(t, 3)
 	flags, instances := make([][]string, 2), make([]*process, 2)

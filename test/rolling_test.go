@@ -15,6 +15,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // These are the stages that a broker goes through in a rolling upgrade.
@@ -98,6 +99,7 @@ func (u *upgrade) awaitAnswer(t *testing.T, b *kafkatest.Broker, version int32) 
 // The test upgrades three brokers one by one during bulk lookups. No lookup may fail, and each connection must use the
 // FindCoordinator version that its own broker supports.
 func TestKafkaLookupsSucceedDuringARollingUpgrade(t *testing.T) {
+	testenv.RequireFullRun(t)
 	const from, to = "2.8.2", "3.7.2"
 	kafkatest.RequireReal(t, from, to)
 	old, newer := expectationsFor(t, from), expectationsFor(t, to)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 var probeVersions = flag.String("probe-versions", "", "restart brokers of these Kafka versions with the startup probe")
@@ -30,6 +31,7 @@ const (
 // acks=all. The test takes minutes, so it is skipped unless the flag -probe-versions lists Kafka versions. Run it with
 // make test-probe.
 func TestKafkaStartupProbe(t *testing.T) {
+	testenv.RequireFullRun(t)
 	if *probeVersions == "" {
 		t.Skip("takes minutes: run by make test-probe (-probe-versions)")
 	}

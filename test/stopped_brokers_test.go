@@ -9,11 +9,13 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // After a broker stops or crashes, each partition must get the leader that ok-to-stop predicted. Other checks that need
 // three brokers run here as subtests, because such a cluster is slow to start.
 func TestKafkaElectsTheLeadersThatOkToStopPredicted(t *testing.T) {
+	testenv.RequireFullRun(t)
 	for version, partitions := range map[string]int{"2.4.1": kafkatest.FewPartitions, "4.4.0": 50} {
 		t.Run(version, func(t *testing.T) {
 			kafkatest.RequireReal(t, version)
@@ -72,6 +74,7 @@ func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 // Two of five brokers stop together, and later two others crash together. __transaction_state has only two replicas here,
 // so ok-to-stop must also predict which partitions are left without a leader.
 func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "3.9.2", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {

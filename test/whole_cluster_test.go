@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const (
@@ -177,6 +178,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 // succeed, because Kafka caps the config at the replica count. "coordsvc explain" must report COMMITS_FAIL
 // on 3.6.2, and SERVING on 3.7.0.
 func TestKafkaMinISRThatBlocksOffsetCommitsIsDetected(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -24,6 +25,7 @@ const zooKeeperDown = "ZooKeeper is probably down"
 // While ZooKeeper is down, each request that needs ZooKeeper blocks one of a broker's request handler threads. Kafka keeps
 // accepting writes as long as some threads are free, so coordsvc must block only a few.
 func TestKafkaWritesAreNotBlockedByCoordsvcWhileZooKeeperIsDown(t *testing.T) {
+	testenv.RequireFullRun(t)
 	t.Parallel()
 
 	// Test both 2.7 and 2.8, because Kafka 2.8 changed two things:
