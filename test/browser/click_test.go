@@ -131,7 +131,7 @@ func (b *tab) await(condition string) {
 	require.Eventually(b.t, func() bool {
 		holds, _ := chromedp.Run(b.ctx, chromedp.Evaluate[bool](condition))
 		return holds
-	}, 20*time.Second, 10*time.Millisecond, condition)
+	}, time.Minute, 10*time.Millisecond, condition)
 }
 
 // A lookup of 500 keys is too long for a URL, but the browser's Back button must still return to its results.

@@ -95,6 +95,7 @@ var views = map[string]string{
 	"stop-empty":     "ok-to-stop?cluster=empty&nodeIds=2",
 	"keys":           "keys?cluster=staging",
 	"keys-30":        "keys?cluster=prod-us&nodeIds=2",
+	"keys-500":       "keys?cluster=prod-us",
 	"keys-empty":     "keys?cluster=empty",
 	"unreachable":    "lookup?cluster=gone",
 	"which-cluster":  "ok-to-stop?nodeIds=2",

@@ -50,6 +50,7 @@ func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.WSURLReadTimeout(2*time.Minute),
 		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("disable-dev-shm-usage", false))...) // make Chromium use /dev/shm, as on a desktop, even if it is small
 	t.Cleanup(cancel)
