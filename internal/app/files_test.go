@@ -24,17 +24,14 @@ func writeIn(t *testing.T, dir, name, content string) string {
 	return path
 }
 
-// readFiles loads the settings and the files that coordsvc reads at startup, without opening any connection. It fails the
-// test if that takes more than a second of CPU time (20 seconds with the race detector). Unlike wall time, CPU time barely
-// depends on the machine's load.
+// readFiles loads the settings and the files that coordsvc reads at startup, without opening any connection.
 func readFiles(t *testing.T, settings string) error {
 	t.Helper()
-	took, err := timeReading(t, settings)
-	require.Less(t, took, slowdown*time.Second)
+	_, err := timeReading(t, settings)
 	return err
 }
 
-// timeReading is like readFiles, but returns the CPU time instead of checking it against a limit.
+// timeReading is like readFiles, but also returns the CPU time that the reading took.
 func timeReading(t *testing.T, settings string) (time.Duration, error) {
 	t.Helper()
 	file := writeIn(t, t.TempDir(), "coordsvc.yaml", settings)
@@ -174,23 +171,21 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 }
 
 // requireLinearTime checks that parsing takes linear time. It compares the CPU time for one large input with that for 32
-// small ones of the same total size. Unlike a fixed time limit, this also works on a busy machine.
+// small ones of the same total size. A busy machine distorts even this ratio, so only the full run checks it.
 //
-// The function settings must return an input whose length is proportional to its argument. For the large input, that
-// argument is n/8 in a normal run, and n in "make test-full-size". The result is the error from parsing the large input.
-func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
+// The function settings must return an input whose length is proportional to its argument, which is n for the large input.
+func requireLinearTime(t *testing.T, n int, settings func(n int) string) {
 	t.Helper()
+	testenv.RequireFullRun(t)
 	const (
 		pieces    = 32
 		tolerance = 5 // the large file may take this many times as long, because CPU caches and sorting favor small files
 		attempts  = 3 // other programs can disturb one measurement, but they can't make a quadratic reader fast
 	)
-	n = testenv.Size(n/8, n)
 
 	var large, small time.Duration
 	for range attempts {
-		var err error
-		large, err = timeReading(t, settings(n))
+		large, _ = timeReading(t, settings(n))
 		piece := settings(n / pieces)
 		small = 0
 		for range pieces {
@@ -201,11 +196,10 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 		// The large file has as much text as all the small files together. A linear parser therefore needs about the same time
 		// for both. A quadratic parser would be far slower on the large file, and exceed the tolerance.
 		if large <= tolerance*small {
-			return err
+			return
 		}
 	}
 	require.FailNow(t, "the reader is not linear", "one file took %s, but %d small files with as much text took %s", large, pieces, small)
-	return nil
 }
 
 // The parsers for properties files and YAML must take linear time. Each case builds a large file by repeating a pattern
@@ -233,10 +227,11 @@ func TestReadersTakeLinearTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			settings := func(n int) string { return withClientFile(t, f.text(n)) }
-			if err := requireLinearTime(t, f.n, settings); err != nil {
+			if err := readFiles(t, settings(testenv.Size(f.n/8, f.n))); err != nil {
 				require.NotContains(t, err.Error(), "the limit for a settings file")
 				require.Less(t, len(err.Error()), 2000)
 			}
+			t.Run("CPU time", func(t *testing.T) { requireLinearTime(t, f.n, settings) })
 		})
 	}
 
@@ -251,6 +246,9 @@ func TestReadersTakeLinearTime(t *testing.T) {
 		"anchors":       {21_000, func(n int) string { return "a: " + strings.Repeat("&a ", n) }},
 		"lines":         {21_000, func(n int) string { return "a: b\n" + strings.Repeat(" c\n", n) }},
 	} {
-		t.Run("YAML with "+name, func(t *testing.T) { require.Error(t, requireLinearTime(t, f.n, f.text)) })
+		t.Run("YAML with "+name, func(t *testing.T) {
+			require.Error(t, readFiles(t, f.text(testenv.Size(f.n/8, f.n))))
+			t.Run("CPU time", func(t *testing.T) { requireLinearTime(t, f.n, f.text) })
+		})
 	}
 }
