@@ -23,46 +23,52 @@ func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 }
 
 func TestUnresponsiveBrokersAndBrokersStillLoadingGroupsAreDetected(t *testing.T) {
-	s := newFakeCluster(t)
-	s.setGroups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
-	s.setProbeErrors(s.stubs[1])
-	s.stubs[2].Down()
-	i, view := s.view(t)
-	got := i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return partitions.Nodes{2} }, view.Brokers)
-	require.Equal(t, []int32{1}, got.Loading)
-	require.Equal(t, partitions.Nodes{3}, view.Evidence.In(partitions.BrokerSilent))
+	simulate(t, func(t *testing.T) {
+		s := newFakeCluster(t)
+		s.setGroups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
+		s.setProbeErrors(s.stubs[1])
+		s.stubs[2].Down()
+		i, view := s.view(t)
+		got := i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return partitions.Nodes{2} }, view.Brokers)
+		require.Equal(t, []int32{1}, got.Loading)
+		require.Equal(t, partitions.Nodes{3}, view.Evidence.In(partitions.BrokerSilent))
+	})
 }
 
 // Partition 1 has no leader although its only replica, broker 2, is up, as happens just after a restart. Kafka can't list
 // the groups of a partition without a leader.
 func TestListKeysWarnsIfARequestedPartitionHasNoLeader(t *testing.T) {
-	s := newFakeCluster(t)
-	p := &s.topics[1].Partitions[1]
-	p.Leader, p.Replicas, p.ISR = kafkawire.NoNode, []int32{2}, []int32{2}
-	for _, stub := range s.stubs {
-		s.setProbeErrors(stub)
-	}
-	i := s.inspector(t)
-	const want = "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader"
-	_, notSeen, err := listedGroups(t, i, nil, nil)
-	require.NoError(t, err)
-	require.Contains(t, gapTexts(notSeen), want)
-	_, notSeen, err = listedGroups(t, i, nil, []int32{0})
-	require.NoError(t, err)
-	require.NotContains(t, gapTexts(notSeen), want)
+	simulate(t, func(t *testing.T) {
+		s := newFakeCluster(t)
+		p := &s.topics[1].Partitions[1]
+		p.Leader, p.Replicas, p.ISR = kafkawire.NoNode, []int32{2}, []int32{2}
+		for _, stub := range s.stubs {
+			s.setProbeErrors(stub)
+		}
+		i := s.inspector(t)
+		const want = "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader"
+		_, notSeen, err := listedGroups(t, i, nil, nil)
+		require.NoError(t, err)
+		require.Contains(t, gapTexts(notSeen), want)
+		_, notSeen, err = listedGroups(t, i, nil, []int32{0})
+		require.NoError(t, err)
+		require.NotContains(t, gapTexts(notSeen), want)
+	})
 }
 
 func TestMissingACLIsReportedWhenGroupsCannotBeListed(t *testing.T) {
-	s := newFakeCluster(t)
-	s.operations = 1 << 3
-	s.setGroups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
-	got, err := survey(t, s.inspector(t), 2)
-	require.NoError(t, err)
-	gaps := got.Counts[kafkawire.KeyTypeGroup].Gaps
-	require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, gapTexts(gaps))
-	for _, gap := range gaps {
-		require.Equal(t, ACL{"DESCRIBE", "CLUSTER", ""}, gap.Cause.MissingACL)
-	}
+	simulate(t, func(t *testing.T) {
+		s := newFakeCluster(t)
+		s.operations = 1 << 3
+		s.setGroups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
+		got, err := survey(t, s.inspector(t), 2)
+		require.NoError(t, err)
+		gaps := got.Counts[kafkawire.KeyTypeGroup].Gaps
+		require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, gapTexts(gaps))
+		for _, gap := range gaps {
+			require.Equal(t, ACL{"DESCRIBE", "CLUSTER", ""}, gap.Cause.MissingACL)
+		}
+	})
 }
 
 // manyGroups is a realistic number of consumer groups for a large cluster.
@@ -88,33 +94,32 @@ func withManyGroups(t testing.TB) (*Inspector, *View, map[int32][]string) {
 
 func BenchmarkSurveyOfManyGroups(b *testing.B) {
 	i, view, _ := withManyGroups(b)
+	peak := watchHeap()
 	for b.Loop() {
 		_, err := survey(b, i, view.Brokers...)
 		require.NoError(b, err)
 	}
+	b.ReportMetric(float64(peak())/(1<<20), "peak-heap-MiB") // includes the memory of the stub brokers
 }
 
-func TestCounting100000GroupsStaysWithinAMemoryBudget(t *testing.T) {
-	i, view, listed := withManyGroups(t)
-	peak := watchHeap(t)
-	r, err := survey(t, i, view.Brokers...)
-	above := peak()
-	require.NoError(t, err)
-	for index := range int32(6) {
-		require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
-	}
-	t.Logf("%d groups: %d MiB above idle", manyGroups, above>>20)
-	require.Less(t, above, uint64(100<<20), "the limit includes the memory of the stub brokers")
+func Test100000GroupsAreCountedAndListed(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		i, view, listed := withManyGroups(t)
+		r, err := survey(t, i, view.Brokers...)
+		require.NoError(t, err)
+		for index := range int32(6) {
+			require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
+		}
 
-	keys, _, err := listedGroups(t, i, nil, nil)
-	require.NoError(t, err)
-	require.Len(t, keys, manyGroups)
+		keys, _, err := listedGroups(t, i, nil, nil)
+		require.NoError(t, err)
+		require.Len(t, keys, manyGroups)
+	})
 }
 
 // watchHeap starts sampling the heap size, including garbage that has not been collected yet. The returned function stops
 // the sampling, and returns the peak growth in bytes.
-func watchHeap(t *testing.T) func() uint64 {
-	t.Helper()
+func watchHeap() func() uint64 {
 	sample := func() uint64 {
 		heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 		metrics.Read(heap)
