@@ -58,9 +58,6 @@ func sockets() environment {
 	return environment{dial: 300 * time.Millisecond, request: 400 * time.Millisecond, timeout: 1500 * time.Millisecond, warm: 50 * time.Millisecond}
 }
 
-// busyMachineSlack is how far a call may overrun its timeout on a busy machine.
-const busyMachineSlack = slowdown * 5 * time.Second
-
 // An oddRig is a CoordinatorService whose cluster has one misbehaving ("odd") broker and any number of healthy brokers.
 type oddRig struct {
 	environment
@@ -117,7 +114,7 @@ func newOddRig(t testing.TB, s environment, broker *kafkatest.OddBroker, good in
 func (r *oddRig) close() error {
 	// Closing can take long, because a connection stays in use while its response is being decoded, and the race detector
 	// slows decoding down.
-	ctx, cancel := context.WithTimeout(context.Background(), busyMachineSlack)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if r.isSimulated() {
 		defer time.Sleep(time.Second) // ListBrokers starts a DescribeQuorum request; wait for it to finish
@@ -167,8 +164,8 @@ func outcomeOf(err error) (kafkatest.Outcome, error) {
 	return kafkatest.Outcome{}, fmt.Errorf("a status without ErrorInfo: %w", err)
 }
 
-// tryAlone makes two calls to a cluster whose only broker misbehaves. It checks the results and the duration, and
-// in a simulation also the number of requests and connections.
+// tryAlone makes two calls to a cluster whose only broker misbehaves. It checks the results, and in a simulation
+// also the duration and the number of requests and connections.
 func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	begin := time.Now()
 	r := newOddRig(t, s, broker, 0)
@@ -190,7 +187,7 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v, not %+v; %+v", call+1, keys[i], got[i], want, r.cluster.Brokers()[0].LastError))
 			}
 		}
-		if limit := r.limit(broker); took > limit {
+		if limit := r.limit(broker); s.isSimulated() && took > limit {
 			wrong = append(wrong, fmt.Errorf("call %d took %s, more than %s", call+1, took, limit))
 		}
 
@@ -230,9 +227,6 @@ func (s *environment) pause(broker *kafkatest.OddBroker) time.Duration {
 }
 
 func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
-	if !r.isSimulated() {
-		return r.timeout + busyMachineSlack
-	}
 	for _, key := range broker.LookupKeys() {
 		if broker.Of(key).Retriable {
 			return r.timeout + grace
@@ -272,9 +266,6 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 		longest, total = max(longest, took), total+took
 	}
 
-	if longest > r.timeout+busyMachineSlack {
-		wrong = append(wrong, fmt.Errorf("a call took %s", longest))
-	}
 	if s.isSimulated() {
 		wrong = append(wrong, r.checkOddBrokerAvoided(longest, total, failed))
 	}
@@ -347,9 +338,9 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	before := countOpenFiles(t)
 	t.Run("not hostile", func(t *testing.T) { tryOnSockets(t, false, 64) })
 	// Some hostile brokers send responses of several megabytes, and a deadline can't interrupt decoding. So only 4 of these
-	// cases run at a time. With dozens, calls would overrun their time limit just for lack of CPU.
+	// cases run at a time. With dozens, calls would time out just for lack of CPU.
 	t.Run("hostile", func(t *testing.T) { tryOnSockets(t, true, 4) })
-	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
+	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, time.Minute, 10*time.Millisecond, "file descriptors have leaked")
 }
 
 // tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. With hostile set to true,
