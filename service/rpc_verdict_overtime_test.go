@@ -14,30 +14,29 @@ import (
 )
 
 func TestClientCanCancelOkToStopAndSimilarCallsMidway(t *testing.T) {
-	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
-	patterns := []string{"order?"}
-	listPartitions := func(patterns []string) func(context.Context) error {
-		return func(ctx context.Context) error {
-			_, err := s.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{IgnoreTopics: patterns})
-			return err
+	simulate(t, func(t *testing.T) {
+		s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
+		patterns := []string{"order?"}
+		listPartitions := func(patterns []string) func(context.Context) error {
+			return func(ctx context.Context) error {
+				_, err := s.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{IgnoreTopics: patterns})
+				return err
+			}
 		}
-	}
 
-	for name, call := range map[string]func(context.Context) error{
-		"OkToStop": func(ctx context.Context) error {
-			_, err := s.OkToStop(ctx, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreTopics: patterns})
-			return err
-		},
-		"IsWhole": func(ctx context.Context) error {
-			_, err := s.IsWhole(ctx, &coordsvcv1.IsWholeRequest{IgnoreTopics: patterns})
-			return err
-		},
-		"ListPartitions":      listPartitions(patterns),
-		"between two brokers": listPartitions(nil),
-	} {
-		t.Run(name, func(t *testing.T) {
+		for name, call := range map[string]func(context.Context) error{
+			"OkToStop": func(ctx context.Context) error {
+				_, err := s.OkToStop(ctx, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreTopics: patterns})
+				return err
+			},
+			"IsWhole": func(ctx context.Context) error {
+				_, err := s.IsWhole(ctx, &coordsvcv1.IsWholeRequest{IgnoreTopics: patterns})
+				return err
+			},
+			"ListPartitions":      listPartitions(patterns),
+			"between two brokers": listPartitions(nil),
+		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
 
 			// These calls use the topic filter only while they compute the verdict. So canceling from inside the filter
 			// interrupts exactly that step.
@@ -45,9 +44,10 @@ func TestClientCanCancelOkToStopAndSimilarCallsMidway(t *testing.T) {
 				cancel()
 				return true
 			}))
-			require.Equal(t, codes.Canceled, status.Code(err), err)
-		})
-	}
+			cancel()
+			require.Equal(t, codes.Canceled, status.Code(err), "%s: %v", name, err)
+		}
+	})
 }
 
 func TestSafetyChecksGetALimitedGracePeriodAfterTheTimeout(t *testing.T) {
