@@ -8,24 +8,42 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // A client is an HTTP client for the console under test. It adds its headers to every request, and doesn't
 // follow redirects.
 type client struct {
-	t      *testing.T
-	site   *consoletest.Site
-	header http.Header
+	t         *testing.T
+	site      *consoletest.Site
+	header    http.Header
+	transport http.RoundTripper
 }
 
 // startAsOnCall starts a console and returns a client that sends the token of the on-call user.
 func startAsOnCall(t *testing.T, changes ...func(*server.Config)) client {
-	return client{t: t, site: consoletest.Start(t, changes...)}.as(consoletest.OnCall)
+	return client{t: t, site: consoletest.Start(t, changes...), transport: http.DefaultTransport}.as(consoletest.OnCall)
+}
+
+// simulate starts a console in simulated time, and runs the test with a client of the on-call user. Use it for the start
+// page and for unreachable clusters, where the console leaves out whatever it can't load within a short, fixed time.
+func simulate(t *testing.T, start func(*testing.T, ...func(*server.Config)) *consoletest.Site, test func(*testing.T, client)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // a read from Kafka can outlive its call, so let it finish
+		network := kafkatest.NewNetwork()
+		site := start(t, func(cfg *server.Config) { cfg.Listen = network.Listen })
+		transport := &http.Transport{DialContext: network.DialContext}
+		defer transport.CloseIdleConnections()
+		test(t, client{t: t, site: site, transport: transport}.as(consoletest.OnCall))
+	})
 }
 
 func (c client) as(token string) client { return c.with("Authorization", "Bearer "+token) }
@@ -52,7 +70,7 @@ func (c client) send(method, path, body string) *http.Response {
 	require.NoError(c.t, err)
 	req.Header = c.header.Clone()
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := c.transport.RoundTrip(req)
 	require.NoError(c.t, err)
 	return resp
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -104,32 +105,34 @@ func TestStartPageShowsTheLookupFormBeforeKafkaResponds(t *testing.T) {
 
 func TestStartPageSkipsExpensiveRPCsOnLargeOrSlowClusters(t *testing.T) {
 	t.Parallel()
-	var calls []string
-	note := func(_ context.Context, rpc string) error {
-		calls = append(calls, rpc)
-		return nil
-	}
-	record(startPage(20_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "Broker 1 Up", "20,000 groups", "No group is rebalancing")
-	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8"}, calls)
-
-	calls = nil
-	record(startPage(5_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "5,000 groups")
-	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8", "ListKeys 5"}, calls)
-
-	calls = nil
-	page := record(startPage(200_000, time.Hour, note), "/console")
-	page.requireText(t, http.StatusOK, "200,000 groups", "All groups that are rebalancing")
-	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP"}, calls)
-
-	calls = nil
-	slow := func(ctx context.Context, rpc string) error {
-		if rpc == "IsWhole" {
-			<-ctx.Done()
+	synctest.Test(t, func(t *testing.T) {
+		var calls []string
+		note := func(_ context.Context, rpc string) error {
+			calls = append(calls, rpc)
+			return nil
 		}
-		return note(ctx, rpc)
-	}
-	record(startPage(5, time.Millisecond, slow), "/console").requireText(t, http.StatusOK, "The cluster is healthy", "Broker 1 Up", "Could not check: how many groups")
-	require.Equal(t, []string{"IsWhole", "ListBrokers"}, calls)
+		record(startPage(20_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "Broker 1 Up", "20,000 groups", "No group is rebalancing")
+		require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8"}, calls)
+
+		calls = nil
+		record(startPage(5_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "5,000 groups")
+		require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8", "ListKeys 5"}, calls)
+
+		calls = nil
+		page := record(startPage(200_000, time.Hour, note), "/console")
+		page.requireText(t, http.StatusOK, "200,000 groups", "All groups that are rebalancing")
+		require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP"}, calls)
+
+		calls = nil
+		slow := func(ctx context.Context, rpc string) error {
+			if rpc == "IsWhole" {
+				<-ctx.Done()
+			}
+			return note(ctx, rpc)
+		}
+		record(startPage(5, time.Millisecond, slow), "/console").requireText(t, http.StatusOK, "The cluster is healthy", "Broker 1 Up", "Could not check: how many groups")
+		require.Equal(t, []string{"IsWhole", "ListBrokers"}, calls)
+	})
 }
 
 func TestStartPageStillRendersIfOneRPCIsRefused(t *testing.T) {
