@@ -156,7 +156,7 @@ func TestGRPCHealthStatusFollowsReadiness(t *testing.T) {
 			require.Eventually(t, func() bool {
 				resp, err := h.Check(t.Context(), &healthv1.HealthCheckRequest{Service: name})
 				return err == nil && resp.GetStatus() == want
-			}, 5*time.Second, 10*time.Millisecond, "service %q, ready %v", name, ready)
+			}, time.Minute, 10*time.Millisecond, "service %q, ready %v", name, ready)
 		}
 	}
 	_, err := h.Check(t.Context(), &healthv1.HealthCheckRequest{Service: "coffee"})

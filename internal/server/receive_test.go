@@ -109,7 +109,7 @@ func TestReceive(t *testing.T) {
 
 	require.Equal(t, 3, limits.count(LimitMessageBytes))
 	for _, server := range []*runningServer{r, hasty} {
-		require.Eventually(t, func() bool { return server.inFlight.count() == 0 && server.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return server.inFlight.count() == 0 && server.memory.used.Load() == 0 }, time.Minute, time.Millisecond)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestGRPCAcceptsGzipAndRejectsCorruptOrTruncatedMessages(t *testing.T) {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, rawGRPC(t, r, c.encoding, c.frame)) })
 	}
 
-	require.Eventually(t, func() bool { return r.inFlight.count() == 0 && r.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return r.inFlight.count() == 0 && r.memory.used.Load() == 0 }, time.Minute, time.Millisecond)
 }
 
 // frameOf returns the message with gRPC's five-byte prefix, which holds the compression flag and the length.

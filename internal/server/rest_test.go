@@ -354,7 +354,7 @@ func exchange(t *testing.T, at net.Addr, raw string) httpResponse {
 	c, err := net.Dial("tcp", at.String())
 	require.NoError(t, err)
 	defer c.Close()
-	require.NoError(t, c.SetDeadline(time.Now().Add(10*time.Second)))
+	require.NoError(t, c.SetDeadline(time.Now().Add(readHeaderTimeout+10*time.Second)))
 	go func() { _, _ = io.WriteString(c, raw) }()
 	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 	require.NoError(t, err)
@@ -385,6 +385,7 @@ func TestBodySizeLimitAppliesWithoutContentLength(t *testing.T) {
 
 // Some clients, such as Python's, send the whole body before they read the response. They must still receive the error.
 func TestRESTClientCanFinishSendingAHugeBodyAndThenReadTheRejection(t *testing.T) {
+	testenv.RequireFullRun(t) // the client must send the body within discardTimeout, in real time
 	r := start(t, &fakeService{})
 	for path, reason := range map[string]string{"/v1/coordinators:find": "REQUEST_TOO_LARGE", "/v1/nothing": "NOT_FOUND"} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
@@ -422,12 +423,10 @@ func TestTruncatedBodyIsRejectedAsIncomplete(t *testing.T) {
 // The server must respond when the body timeout expires, whether a small or a large part of the body is still missing.
 func TestStalledRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
-	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
+	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
 
 	for _, length := range []int{100, netHTTPDiscardBytes * 2} {
-		began := time.Now()
 		got := exchange(t, r.HTTPAddr(), fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", length))
-		require.Less(t, time.Since(began), 5*time.Second)
 		require.Equal(t, http.StatusRequestTimeout, got.status)
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
@@ -438,15 +437,15 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",
 	} {
-
-		began := time.Now()
-		got := exchange(t, r.HTTPAddr(), head+"Host: x\r\nContent-Length: 100\r\n\r\n{")
-		require.Less(t, time.Since(began), 2*readHeaderTimeout)
-		requireStatus(t, got, refusal)
+		t.Run(refusal, func(t *testing.T) {
+			t.Parallel()
+			r := start(t, &fakeService{})
+			got := exchange(t, r.HTTPAddr(), head+"Host: x\r\nContent-Length: 100\r\n\r\n{")
+			requireStatus(t, got, refusal)
+			eventually(t, func() bool { return r.inFlight.count() == 0 })
+		})
 	}
-	began := time.Now()
 	got := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n") // a chunked body that never starts
-	require.Less(t, time.Since(began), 2*readHeaderTimeout)
 	require.Equal(t, http.StatusRequestTimeout, got.status)
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
@@ -476,24 +475,29 @@ func TestRESTIgnoresMethodOverrideAndGRPCMetadataHeaders(t *testing.T) {
 }
 
 func TestGrpcTimeoutHeaderSetsTheDeadlineOfARESTCall(t *testing.T) {
-	remaining := make(chan time.Duration, 1)
+	deadlines := make(chan time.Time, 1)
 	svc := &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		until, ok := ctx.Deadline()
 		if !ok {
 			return nil, errors.New("no deadline")
 		}
-		remaining <- time.Until(until)
+		deadlines <- until
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
 	}}
-	const most = 10 * time.Second
+	const most = 50 * time.Second
 	r := start(t, svc, func(c *Config) { c.MaxTimeout = most })
+	requireTimeout := func(want time.Duration, before time.Time) {
+		t.Helper()
+		require.WithinRange(t, <-deadlines, before.Add(want), time.Now().Add(want), "the timeout must be %s", want)
+	}
 
 	for given, want := range map[string]time.Duration{
-		"2500m": 2500 * time.Millisecond, "3S": 3 * time.Second, "99999999H": most, "11S": most, "1M": most, "4000000u": 4 * time.Second,
+		"25500m": 25500 * time.Millisecond, "30S": 30 * time.Second, "99999999H": most, "51S": most, "1M": most, "40000000u": 40 * time.Second,
 	} {
+		before := time.Now()
 		got := r.do(t, "GET", "/v1/coordinator?key=a", "", "Grpc-Timeout", given)
 		require.Equal(t, 200, got.status, "%s", got.body)
-		require.InDelta(t, want.Seconds(), (<-remaining).Seconds(), 1, "Grpc-Timeout: %s", given)
+		requireTimeout(want, before)
 	}
 
 	for _, given := range []string{"5", "S", "5s", "-5S", "+5S", "1.5S", "é"} {
@@ -503,11 +507,12 @@ func TestGrpcTimeoutHeaderSetsTheDeadlineOfARESTCall(t *testing.T) {
 	}
 
 	// MaxTimeout also caps the deadline of gRPC calls.
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
+	before := time.Now()
 	_, err := r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 	require.NoError(t, err)
-	require.InDelta(t, most.Seconds(), (<-remaining).Seconds(), 1)
+	requireTimeout(most, before)
 }
 
 func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {

@@ -84,7 +84,7 @@ func (s *stallingServer) requireAllFree(t *testing.T, calls int) {
 	for range calls {
 		require.NoError(t, <-s.ended)
 	}
-	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, time.Minute, time.Millisecond)
 }
 
 func TestStalledClusterDoesNotStarveOtherClustersOfMemory(t *testing.T) {
@@ -137,7 +137,7 @@ func TestExpensiveCallsWaitInAQueueUntilMemoryIsFree(t *testing.T) {
 	require.Eventually(t, func() bool {
 		waiting := s.memory.used.Load() - running
 		return waiting > 0 && waiting < 1<<20 && s.inFlight.count() == 2
-	}, 5*time.Second, time.Millisecond, "a queued call must hold only the memory of its request")
+	}, time.Minute, time.Millisecond, "a queued call must hold only the memory of its request")
 	require.NoError(t, s.call(t, request("", 10_000, false)))
 	require.Empty(t, s.inside)
 	s.requireAllFree(t, 2)

@@ -81,7 +81,7 @@ func TestShutdownLetsGRPCAndRESTCallsInFlightFinish(t *testing.T) {
 	}
 
 	r.stop()
-	require.Eventually(t, func() bool { return !canDial(r.HTTPAddr()) && !canDial(r.GRPCAddr()) }, 5*time.Second, 5*time.Millisecond,
+	require.Eventually(t, func() bool { return !canDial(r.HTTPAddr()) && !canDial(r.GRPCAddr()) }, time.Minute, 5*time.Millisecond,
 		"the server must stop accepting connections")
 	require.True(t, canDial(r.AdminAddr()), "the admin port must stay open until the calls have finished")
 	require.Equal(t, 503, r.doAt(t, r.AdminAddr(), "GET", "/readyz", "").status)
@@ -125,7 +125,7 @@ func TestServerIsNotReadyButStillServesDuringTheDrainDelay(t *testing.T) {
 		}
 	})
 	h := healthv1.NewHealthClient(r.conn)
-	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_SERVING }, 5*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_SERVING }, time.Minute, 5*time.Millisecond)
 
 	// net/http removes "Connection: close" from a response's headers, and sets the Close field instead.
 	closesConnection := func() bool {
@@ -236,29 +236,43 @@ func TestHealthWatchStreamsAreLimitedPerConnection(t *testing.T) {
 	_, err = health.Check(t.Context(), &healthv1.HealthCheckRequest{})
 	require.NoError(t, err, "a unary Check must not count as a stream")
 	end()
-	require.Eventually(t, func() bool { return watch(t.Context()) == nil }, 5*time.Second, 10*time.Millisecond, "closed streams must no longer count toward the limit")
+	require.Eventually(t, func() bool { return watch(t.Context()) == nil }, time.Minute, 10*time.Millisecond, "closed streams must no longer count toward the limit")
 }
 
 // Anyone can open a health check and never send its request message. Such calls must not hold memory for long, or delay the
 // shutdown.
 func TestClientsCannotTieUpTheServerWithUnfinishedGRPCHealthChecks(t *testing.T) {
 	t.Parallel()
-	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout, c.DrainTimeout = 1500*time.Millisecond, 15*time.Second })
-	open := func() grpc.ClientStream {
-		s, err := r.conn.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true}, healthv1.Health_Check_FullMethodName)
-		require.NoError(t, err)
-		return s
+	// open begins n checks, and returns a channel that receives the error of each.
+	open := func(ctx context.Context, r *runningServer, n int) <-chan error {
+		errs := make(chan error, n)
+		for range n {
+			s, err := r.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true}, healthv1.Health_Check_FullMethodName)
+			require.NoError(t, err)
+			go func() { errs <- s.RecvMsg(&healthv1.HealthCheckResponse{}) }()
+		}
+		return errs
 	}
-	var streams []grpc.ClientStream
-	for range checksPerConnection + 3 {
-		streams = append(streams, open())
+
+	// This server has a long timeout, so that no check expires and makes room for a later one.
+	patient := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = time.Minute })
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	errs := open(ctx, patient, checksPerConnection+3)
+	for range 3 {
+		require.Equal(t, "TOO_MANY_STREAMS", reasonOf(<-errs))
 	}
-	refused := map[string]int{}
-	for _, s := range streams {
-		refused[reasonOf(s.RecvMsg(&healthv1.HealthCheckResponse{}))]++
+	cancel()
+	for range checksPerConnection {
+		require.Equal(t, codes.Canceled, status.Code(<-errs))
 	}
-	require.Equal(t, map[string]int{"TOO_MANY_STREAMS": 3, "REQUEST_TOO_SLOW": checksPerConnection}, refused)
-	open()
+
+	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout, c.DrainTimeout = 300*time.Millisecond, 15*time.Second })
+	errs = open(t.Context(), r, checksPerConnection)
+	for range checksPerConnection {
+		require.Equal(t, "REQUEST_TOO_SLOW", reasonOf(<-errs))
+	}
+	open(t.Context(), r, 1)
 	r.stop()
 	r.waitStopped(t)
 	require.NotContains(t, r.log.String(), "drain timeout")

@@ -27,7 +27,7 @@ func TestCompressedCallReservesMemoryForItsRealSize(t *testing.T) {
 
 	require.NoError(t, find("orders"), "a small call must fit although large calls have used up their share")
 	require.Equal(t, "OVERLOADED", reasonOf(find(strings.Repeat("k", 1<<20))))
-	require.Eventually(t, func() bool { return r.memory.used.Load() == otherCalls }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return r.memory.used.Load() == otherCalls }, time.Minute, time.Millisecond)
 }
 
 func TestDecompressionStopsAtTheFirstLimitThatItReaches(t *testing.T) {

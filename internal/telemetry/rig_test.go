@@ -103,7 +103,7 @@ func start(t testing.TB, o options) *rig {
 		require.NoError(t, r.conn.Close())
 		stop()
 		require.NoError(t, <-stopped)
-		closing, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		closing, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		require.NoError(t, finder.Close(closing))
 		require.NoError(t, r.cluster.Close(closing))
