@@ -83,7 +83,7 @@ func TestUnexpiredOAuthTokenIsUsedWhileTheTokenEndpointFails(t *testing.T) {
 	token, err := tokens.current(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, "one", token)
-	require.WithinDuration(t, now.Add(80*time.Second), tokens.freshTo, 2*time.Second)
+	require.WithinRange(t, tokens.freshTo, now.Add(80*time.Second), time.Now().Add(80*time.Second))
 
 	broken.Store(true)
 	tokens.freshTo = now

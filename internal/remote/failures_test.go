@@ -54,7 +54,11 @@ func TestProxyErrorsNameTheProxyAndSayWhetherToRetry(t *testing.T) {
 		t.Run(c.says, func(t *testing.T) {
 			kafkatest.SetProxy(t, c.variable, c.scheme+"://ada:s3cret@"+c.address)
 			scheme := strings.TrimSuffix(strings.ToLower(c.variable), "_proxy")
-			client, err := New(&config.Terminal{Server: config.Choice{Value: kafkatest.BehindProxy(t, scheme)}}, time.Second, "test", nil)
+			timeout := time.Minute
+			if c.address == silent {
+				timeout = time.Second
+			}
+			client, err := New(&config.Terminal{Server: config.Choice{Value: kafkatest.BehindProxy(t, scheme)}}, timeout, "test", nil)
 			require.NoError(t, err)
 			defer client.Close()
 

@@ -110,7 +110,11 @@ func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 			require.NoError(t, err)
 			client.dns = fixedDNS{}
 
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // ends before a request to a silent KDC times out (kdcTimeout)
+			timeout := time.Minute
+			if name == "silent" {
+				timeout = 100 * time.Millisecond // ends before the request to the KDC times out (kdcTimeout)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
 			require.ErrorContains(t, err, c.want)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // withRealmLines copies the settings and their krb5.conf, and adds lines to the realm's block in the copy. The settings
@@ -64,14 +65,28 @@ func TestLoginAsksAReplicaIfThePrimaryKDCFails(t *testing.T) {
 			var failures atomic.Int32
 			client := newClient(t, withRealmLines(t, settingsFor(t, "", strictKDC(t, &failures, 0)), "primary_kdc = "+primary))
 
-			start := time.Now()
 			for range 2 {
 				_, err := client.Begin(t.Context(), "kafka.test")
 				require.ErrorContains(t, err, "the keytab has an old or wrong key")
 			}
 
-			require.Less(t, time.Since(start), kdcTimeout, "the login must not wait until the primary times out")
 			require.EqualValues(t, 1, failures.Load())
+		})
+	}
+}
+
+// This test needs real time, because simulated time doesn't advance while the client reads from the silent KDC's socket.
+func TestLoginDoesNotWaitUntilASilentKDCTimesOut(t *testing.T) {
+	testenv.RequireFullRun(t)
+	for _, key := range []string{"kdc", "primary_kdc"} {
+		t.Run(key, func(t *testing.T) {
+			lines := key + " = " + refusingKDC(t, 0) + "\nkdc = " + refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED)
+			client := newClient(t, withRealmLines(t, settingsFor(t, ""), lines))
+
+			start := time.Now()
+			_, err := client.Begin(t.Context(), "kafka.test")
+			require.ErrorContains(t, err, "is locked or has expired")
+			require.Less(t, time.Since(start), kdcTimeout)
 		})
 	}
 }
