@@ -30,32 +30,34 @@ func TestListGroupsResponseWith500000GroupsFitsTheDefaultSizeLimit(t *testing.T)
 }
 
 func TestListResponsesMayExceedTheUsualSizeLimitButNotMaxListBytes(t *testing.T) {
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB, above the usual 16 MiB limit
-	for i := range list.Groups {
-		list.Groups[i].ID = strings.Repeat("g", 30_000)
-	}
-	for _, key := range []kafkawire.APIKey{kafkawire.APIKeyListGroups, kafkawire.APIKeyListTransactions} {
-		stub.SetAPI(key, kafkawire.Supported(key))
-	}
-	stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(list) })
-	stub.On(kafkawire.APIKeyListTransactions, announceSize(64<<20+1))
-	c := newCluster(t, nil, kafkatest.Addrs(stub))
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB, above the usual 16 MiB limit
+		for i := range list.Groups {
+			list.Groups[i].ID = strings.Repeat("g", 30_000)
+		}
+		for _, key := range []kafkawire.APIKey{kafkawire.APIKeyListGroups, kafkawire.APIKeyListTransactions} {
+			stub.SetAPI(key, kafkawire.Supported(key))
+		}
+		stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(list) })
+		stub.On(kafkawire.APIKeyListTransactions, announceSize(64<<20+1))
+		c := newCluster(t, network, kafkatest.Addrs(stub))
 
-	var got kafkawire.ListGroupsResponse
-	require.NoError(t, acquire(t, c).Do(t.Context(), new(kafkawire.ListGroupsRequest), &got))
-	require.Len(t, got.Groups, 600)
+		var got kafkawire.ListGroupsResponse
+		require.NoError(t, acquire(t, c).Do(t.Context(), new(kafkawire.ListGroupsRequest), &got))
+		require.Len(t, got.Groups, 600)
 
-	for range 3 {
-		lease := acquire(t, c)
-		err := lease.Do(t.Context(), new(kafkawire.ListTransactionsRequest), new(kafkawire.ListTransactionsResponse))
-		lease.Release()
-		require.ErrorIs(t, err, ErrListTooLarge)
-		requireKind(t, err, InvalidAnswer, "it has 67108865 bytes, and the limit is 67108864; raise kafka.max-list-bytes")
-	}
+		for range 3 {
+			lease := acquire(t, c)
+			err := lease.Do(t.Context(), new(kafkawire.ListTransactionsRequest), new(kafkawire.ListTransactionsResponse))
+			lease.Release()
+			require.ErrorIs(t, err, ErrListTooLarge)
+			requireKind(t, err, InvalidAnswer, "it has 67108865 bytes, and the limit is 67108864; raise kafka.max-list-bytes")
+		}
 
-	require.Nil(t, c.Brokers()[0].LastError)
-	require.False(t, c.brokers[0].health.avoid(c.clock.now()))
+		require.Nil(t, c.Brokers()[0].LastError)
+		require.False(t, c.brokers[0].health.avoid(c.clock.now()))
+	})
 }
 
 func fetchAllTopics(t *testing.T, lease *Lease) error {

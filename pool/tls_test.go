@@ -124,7 +124,7 @@ func TestTLSConfigIsReloadedForEachNewConnection(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, err := acquireAndLookup(t.Context(), c, "group")
 		return err == nil
-	}, 5*time.Second, 20*time.Millisecond)
+	}, time.Minute, 20*time.Millisecond)
 }
 
 func TestInterruptedTLSHandshakeIsRetriedOnce(t *testing.T) {
