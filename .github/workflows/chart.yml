@@ -5,17 +5,9 @@ name: Chart
 on:
   push:
     branches: [main]
-    paths:
-      - deploy/helm/**
-      - tools/kubernetes/**
-      - tools/helm/**
-      - .github/workflows/chart.yml
+    paths: &paths [deploy/helm/**, tools/kubernetes/**, tools/helm/**, .github/workflows/chart.yml]
   pull_request:
-    paths:
-      - deploy/helm/**
-      - tools/kubernetes/**
-      - tools/helm/**
-      - .github/workflows/chart.yml
+    paths: *paths
   schedule:
     - cron: '17 4 * * 1' # every Monday
   workflow_dispatch:

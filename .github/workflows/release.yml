@@ -8,7 +8,13 @@ on:
 permissions: {}
 
 jobs:
+  test-all:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/nightly.yml
+
   release:
+    needs: test-all
     runs-on: ubuntu-24.04 # has gh, skopeo and helm
     timeout-minutes: 45
     permissions:

@@ -221,7 +221,7 @@ func testChart(t *testing.T, c *controlPlane, helm string) {
 // newRelease describes a release that is not installed yet. Each Helm version uses its own namespace.
 func newRelease(t *testing.T, c *controlPlane, helm, name, values string) *release {
 	if _, err := os.Stat(filepath.Join(repository, ".tools", helm)); err != nil {
-		t.Fatalf("%v: run make tools", err)
+		t.Fatalf("%v: run make chart-test-server", err)
 	}
 	return &release{
 		controlPlane: c, helm: filepath.Join(repository, ".tools", helm), helm3: helm == "helm3",

@@ -41,7 +41,7 @@ var kubeVersions = []string{"1.34.0", "1.37.0"}
 func TestMain(m *testing.M) {
 	for name, program := range helms {
 		if _, err := os.Stat(program); err != nil {
-			os.Stderr.WriteString(name + " is missing: run make tools\n")
+			os.Stderr.WriteString(name + " is missing: run make chart-test-offline\n")
 			os.Exit(1)
 		}
 	}
