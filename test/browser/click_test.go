@@ -59,7 +59,7 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 	}
 }
 
-func signedIn(t *testing.T, path string) *tab {
+func signedIn(t testing.TB, path string) *tab {
 	b := newTab(t)
 	b.open(path)
 	b.signIn(consoletest.OnCall)

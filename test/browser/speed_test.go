@@ -13,13 +13,12 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// stopwatch is a script that reports a page's [loadTimes] to the test. To measure when the page is complete, it waits
+// stopwatch is a script that reports a page's [loadTimes] to Go. To measure when the page is complete, it waits
 // until the page has loaded, adds one more element, and takes that element's paint time. The element needs the attribute
 // "elementtiming", so that the browser reports this time.
 const stopwatch = `(async () => {
@@ -53,7 +52,7 @@ func (b *tab) timedVisit(path string) loadTimes {
 	return b.timed(fmt.Sprintf("location = %q", b.root+path))
 }
 
-// A timedScreen is a page whose speed the test measures. Before each load, the test opens a page with an empty lookup
+// A timedScreen is a page whose speed the benchmark measures. Before each load, it opens a page with an empty lookup
 // form, which the screen "find-500" fills in and submits.
 type timedScreen struct {
 	name string
@@ -75,46 +74,44 @@ func (b *tab) timedScreens() []timedScreen {
 		return b.timed("question.submit()")
 	}
 
-	screens := []timedScreen{at("a line of text", "/nothing")}
-	for _, name := range []string{"start", "find", "explain", "brokers", "stop-not-safe", "brokers-30", "stop-safe", "keys-30"} {
+	screens := []timedScreen{at("line-of-text", "/nothing")}
+	for _, name := range []string{"start", "find", "explain", "brokers", "stop-not-safe", "brokers-30", "stop-safe", "keys-30", "keys-500"} {
 		screens = append(screens, at(name, "/console/"+views[name]))
 	}
 
-	return append(screens, at("keys-500", "/console/keys?cluster=prod-us"), timedScreen{"find-500", submit500Keys})
+	return append(screens, timedScreen{"find-500", submit500Keys})
 }
 
-// The test prints how long the console's pages take to load. The machine may be busy, so the test fails only if even the
-// fastest load of a page takes three times as long as the target.
-func TestConsoleScreensLoadQuickly(t *testing.T) {
-	const firstTarget, wholeTarget, loads = 100.0, 300.0, 7
-	b := signedIn(t, "/console")
-	call(b, runtime.AddBinding, runtime.AddBindingParams{Name: "report"})
-	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stopwatch})
+// BenchmarkConsoleScreens reports the median load times of the console's pages. The targets are 100 ms for the first
+// paint, and 300 ms for the whole page.
+func BenchmarkConsoleScreens(b *testing.B) {
+	const loads = 7
+	tab := signedIn(b, "/console")
+	call(tab, runtime.AddBinding, runtime.AddBindingParams{Name: "report"})
+	call(tab, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stopwatch})
 	// Turn off these DevTools domains, because they slow down every page, and a user's browser doesn't run them.
-	call(b, css.Disable, cdp.Empty{})
-	call(b, dom.Disable, cdp.Empty{})
-	call(b, network.Disable, cdp.Empty{})
+	call(tab, css.Disable, cdp.Empty{})
+	call(tab, dom.Disable, cdp.Empty{})
+	call(tab, network.Disable, cdp.Empty{})
 
-	// Load each screen once per round, so that its loads are spread over the whole test. Otherwise, a few busy seconds, such
-	// as those in which Chromium finishes starting, could slow down all loads of one screen.
-	screens := b.timedScreens()
-	first, whole := map[string][]float64{}, map[string][]float64{}
-	for range loads {
-		for _, screen := range screens {
-			b.timedVisit("/console/lookup?cluster=prod-us")
-			times := screen.load()
-			first[screen.name] = append(first[screen.name], times.First)
-			whole[screen.name] = append(whole[screen.name], times.Whole)
+	// Load each screen once per round, so that its loads are spread over the whole benchmark. Otherwise, a few busy seconds,
+	// such as those in which Chromium finishes starting, could slow down all loads of one screen.
+	screens := tab.timedScreens()
+	samples := map[string][]float64{} // by the name of the metric
+	for b.Loop() {
+		for range loads {
+			for _, screen := range screens {
+				tab.timedVisit("/console/lookup?cluster=prod-us")
+				times := screen.load()
+				first, whole := screen.name+"/first-paint-ms", screen.name+"/whole-page-ms"
+				samples[first] = append(samples[first], times.First)
+				samples[whole] = append(samples[whole], times.Whole)
+			}
 		}
 	}
 
-	for _, screen := range screens {
-		first, whole := first[screen.name], whole[screen.name]
-		slices.Sort(first)
-		slices.Sort(whole)
-		t.Logf("%s, medians: first paint %.0f ms (fastest %.0f), whole page %.0f ms (fastest %.0f)",
-			screen.name, first[loads/2], first[0], whole[loads/2], whole[0])
-		assert.Less(t, first[0], 3*firstTarget, screen.name)
-		assert.Less(t, whole[0], 3*wholeTarget, screen.name)
+	for metric, times := range samples {
+		slices.Sort(times)
+		b.ReportMetric(times[len(times)/2], metric)
 	}
 }

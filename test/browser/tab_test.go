@@ -25,7 +25,7 @@ type action = chromedp.Action[chromedp.Void]
 // A tab is a browser tab for testing the console. It fails the test if a script throws an exception, or if the Content
 // Security Policy blocks something.
 type tab struct {
-	t    *testing.T
+	t    testing.TB
 	ctx  context.Context
 	site *consoletest.Site
 	root string
@@ -33,11 +33,11 @@ type tab struct {
 	reports chan string
 }
 
-func newTab(t *testing.T) *tab { return newTabAt(t, consoletest.Start(t)) }
+func newTab(t testing.TB) *tab { return newTabAt(t, consoletest.Start(t)) }
 
 // newTabAt opens a browser tab on the web console that site serves. Like some Ingresses, a proxy in between serves the
 // console under a path prefix.
-func newTabAt(t *testing.T, site *consoletest.Site) *tab {
+func newTabAt(t testing.TB, site *consoletest.Site) *tab {
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
 	proxy := httptest.NewServer(http.StripPrefix("/kafka", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {

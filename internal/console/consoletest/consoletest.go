@@ -83,7 +83,7 @@ func (s *Site) delay(_ int32, resp kafkawire.Response) {
 }
 
 // Start serves the console until the end of the test.
-func Start(t *testing.T, changes ...func(*server.Config)) *Site {
+func Start(t testing.TB, changes ...func(*server.Config)) *Site {
 	t.Helper()
 	site := new(Site)
 	site.serve(t, site.scenes(), changes...)
@@ -107,7 +107,7 @@ func StartOutages(t *testing.T, changes ...func(*server.Config)) *Site {
 	return site
 }
 
-func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Config)) {
+func (s *Site) serve(t testing.TB, scenes []scene, changes ...func(*server.Config)) {
 	t.Helper()
 	cfg := server.DefaultConfig()
 	clusters := service.NewClusters(cfg.MaxCallsInFlight)
@@ -134,7 +134,7 @@ func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Confi
 }
 
 // File returns the path of a new file with this content.
-func File(t *testing.T, content string) string {
+func File(t testing.TB, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
@@ -143,7 +143,7 @@ func File(t *testing.T, content string) string {
 
 // start starts the simulated brokers of one cluster, and returns a service for them. It waits until the connection pool
 // has tried the bootstrap addresses and discovered the brokers.
-func (s scene) start(t *testing.T) *service.CoordinatorService {
+func (s scene) start(t testing.TB) *service.CoordinatorService {
 	t.Helper()
 	network := kafkatest.NewNetwork()
 	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", s.addr(node)) }
