@@ -62,7 +62,7 @@ func buildProgram(path string, flags ...string) ([]byte, error) {
 var callTimeoutEnv = "COORDSVC_LOOKUP_DEFAULT_TIMEOUT=" + testenv.Size("30s", "5s")
 
 // command prepares to run coordsvc. It removes the test's COORDSVC_ variables from the environment, because coordsvc would
-// reject variables like COORDSVC_TEST_ALL as unknown settings.
+// reject variables like COORDSVC_TEST_CHROMIUM as unknown settings.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
