@@ -10,7 +10,7 @@ export CGO_ENABLED=0
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 tree_before=$(git status --porcelain)
 work=$(mktemp -d)
-trap 'cat "$work/failures" 2>/dev/null; rm -rf "$work"' EXIT
+trap 'cat "$work/failures" 2>/dev/null || true; rm -rf "$work"' EXIT
 
 # Both runs need these programs. Each is given with its Debian package.
 programs=(
@@ -28,11 +28,12 @@ missing_packages() { # PROGRAM=PACKAGE...
 # step runs a command, and prints one line about it. If the command fails, step also prints the output that explains
 # why, and adds a summary to the script's last lines.
 step() { # NAME COMMAND...
-  local name=$1 start=$SECONDS output=$work/output
+  local name=$1 start=$SECONDS output=$work/output status=0
   shift
-  if "$@" >"$output" 2>&1; then
+  "$@" >"$output" 2>&1 || status=$?
+  cat "$output" >>"$work/log"
+  if [ $status = 0 ]; then
     printf 'ok    %4ds  %s\n' $((SECONDS - start)) "$name"
-    cat "$output" >>"$work/log"
     return
   fi
   printf 'FAIL  %4ds  %s\n' $((SECONDS - start)) "$name"
@@ -55,16 +56,16 @@ skipped_tests() { # REASON-REGEXP
   awk -v elsewhere="$1" '
     /^=== (RUN|CONT|NAME) / { test = $3 }
     /^ +[a-z0-9_]+\.go:[0-9]+: / { reason[test] = $0 }
-    /^ *--- (PASS|SKIP): / { outcome[$3] = $2 }
-    /^ok  \t/ {
+    /^ *--- (PASS|FAIL|SKIP): / { outcome[$3] = $2 }
+    /^(ok  |FAIL)\t/ {
       for (test in outcome) {
-        if (outcome[test] == "PASS:") passed[$2 " " test] = 1
+        if (outcome[test] != "SKIP:") ran[$2 " " test] = 1
         else if (reason[test] !~ elsewhere) skipped[$2 " " test] = reason[test]
       }
       delete outcome
       delete reason
     }
-    END { for (test in skipped) if (!(test in passed)) print test skipped[test] }
+    END { for (test in skipped) if (!(test in ran)) print test skipped[test] }
   ' "$work/log"
 }
 
@@ -75,7 +76,7 @@ no_skipped_tests() { # REASON-REGEXP
   [ -z "$skipped" ]
 }
 
-no_leftovers() { diff <(echo "$tree_before") <(git status --porcelain); }
+no_leftovers() { diff <(echo "$tree_before") <(echo "$(git status --porcelain)"); }
 
 # with_race runs a command with the race detector, which needs cgo. It uses the Go version that a newcomer installs,
 # while go.mod has the oldest version that works. GOFLAGS also applies to the programs that tests build, so no package
