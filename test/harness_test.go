@@ -59,14 +59,19 @@ func buildProgram(path string, flags ...string) ([]byte, error) {
 
 // callTimeoutEnv gives each call enough time to finish on a slow machine. The full run keeps coordsvc's default, because
 // some of its tests check that calls succeed within that time. A test that waits for a timeout should set its own.
-var callTimeoutEnv = "COORDSVC_LOOKUP_DEFAULT_TIMEOUT=" + testenv.Size("30s", "5s")
+func callTimeoutEnv() []string {
+	if testenv.InFullRun() {
+		return nil
+	}
+	return []string{"COORDSVC_LOOKUP_DEFAULT_TIMEOUT=30s"}
+}
 
 // command prepares to run coordsvc. It removes the test's COORDSVC_ variables from the environment, because coordsvc would
 // reject variables like COORDSVC_TEST_CHROMIUM as unknown settings.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
-	cmd.Env = append(cmd.Env, callTimeoutEnv)
+	cmd.Env = append(cmd.Env, callTimeoutEnv()...)
 	return cmd
 }
 

@@ -42,7 +42,8 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeCommands(t) + "coordsvc keys -o name | coordsvc explain -"
 	cmd := exec.CommandContext(t.Context(), "bash", "-exo", "pipefail", "-c", script)
 	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + consoletest.File(t, string(ca.PEM)),
-		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall, callTimeoutEnv}
+		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall}
+	cmd.Env = append(cmd.Env, callTimeoutEnv()...)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "It is safe to stop broker 2")

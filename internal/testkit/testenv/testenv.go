@@ -23,7 +23,7 @@ const (
 // kept matches the environment variables that tests keep: variables needed to find and run programs, and the tests' own
 // options. It is an allowlist, because a denylist would miss the variables that a new dependency reads.
 var kept = regexp.MustCompile(`^(PATH|TMPDIR|LD_LIBRARY_PATH|JAVA_HOME|GORACE|GOCOVERDIR|` +
-	`COORDSVC_TEST_(CHROMIUM|INSIDE|PROMTOOL|PYTHON)|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
+	`FULL_RUN|FULL_SIZE|COORDSVC_TEST_.*|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
 
 var (
 	original = os.Environ()
