@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
 	reflectionv1 "google.golang.org/grpc/reflection/grpc_reflection_v1"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -174,4 +176,48 @@ func TestClientsRetry(t *testing.T) {
 		require.Contains(t, string(out), "kafka-2.example")
 		require.EqualValues(t, 3, calls.Load())
 	})
+}
+
+func TestPushbackAllowsOnlyARetryThatHasTimeToFinish(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for left, want := range map[time.Duration]string{
+			-time.Second:            "-1",
+			100 * time.Millisecond:  "-1",
+			1100 * time.Millisecond: "-1", // the retry would start in time
+			1500 * time.Millisecond: "1000",
+			time.Hour:               "1000",
+		} {
+			ctx, cancel := context.WithTimeout(t.Context(), left)
+			require.Equal(t, want, pushback(ctx, time.Second), "%v before the deadline", left)
+			cancel()
+		}
+		require.Equal(t, "1000", pushback(t.Context(), time.Second), "without a deadline")
+	})
+}
+
+func TestClientGetsTheReasonUnlessItHasTimeToRetry(t *testing.T) {
+	t.Parallel()
+	svc, calls := failingTwice()
+	svc.find = func(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+		return nil, newStatus(codes.Unavailable, "COORDINATOR_NOT_AVAILABLE", "retry", &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Hour)}).Err()
+	}
+	r := start(t, svc)
+	conn, err := grpc.NewClient(r.GRPCAddr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultServiceConfig(retryPolicy(t)))
+	require.NoError(t, err)
+	defer conn.Close()
+	client := coordsvcv1.NewCoordinatorServiceClient(conn)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+
+	var trailer metadata.MD
+	_, err = client.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}}, grpc.WaitForReady(true), grpc.Trailer(&trailer))
+	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", reasonOf(err))
+	require.Equal(t, []string{"-1"}, trailer.Get("grpc-retry-pushback-ms"))
+
+	_, err = client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "orders"}, grpc.WaitForReady(true))
+	require.NoError(t, err)
+	require.EqualValues(t, 3, calls.Load())
+
+	overREST := r.do(t, "GET", "/v1/coordinators?keys=orders", "", "Grpc-Timeout", "30S")
+	require.Equal(t, "3600", overREST.header.Get("Retry-After"), "a REST caller decides for itself whether to wait")
 }
