@@ -88,6 +88,8 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 		defer s.waiting.Add(-1)
 		select {
 		case <-fetched:
+		case <-beforeDeadline(ctx):
+			return key, unreachable
 		case <-ctx.Done():
 			return key, unreachable
 		}
@@ -101,6 +103,18 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 		return key, unreachable
 	}
 	return key, refuse(Unauthenticated, CauseUnknownToken, "the token is signed with a key that is not one of the issuer's")
+}
+
+// beforeDeadline returns a channel that fires shortly before the deadline of ctx, or never if ctx has none. A refusal that
+// is sent at the deadline itself would not reach the caller.
+func beforeDeadline(ctx context.Context) <-chan time.Time {
+	const maxMargin = 100 * time.Millisecond
+	ends, ok := ctx.Deadline()
+	if !ok {
+		return nil
+	}
+	left := time.Until(ends)
+	return time.After(left - min(left/10, maxMargin))
 }
 
 func (s *keySet) lookup(header jose.Header) (key jose.JSONWebKey, known bool, refusal *RefusalError) {

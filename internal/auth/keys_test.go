@@ -136,3 +136,16 @@ func tokenFor(t *testing.T, a *Authenticator, key signingKey, lifetime time.Dura
 	claims := map[string]any{"iss": a.jwts.Issuer, "aud": a.jwts.Audiences, "sub": "alice", "exp": time.Now().Add(lifetime).Unix()}
 	return key.sign(t, claims, nil)
 }
+
+func TestCallWaitsForAHungJWKSFetchUntilShortlyBeforeItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		set := newKeySet("https://login.example", nil, defaultKeyTimes) // nothing runs it, so its first fetch never ends
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		began := time.Now()
+
+		_, refusal := set.find(ctx, jose.Header{KeyID: "one", Algorithm: string(jose.ES256)})
+		require.Equal(t, CauseIssuerUnreachable, refusal.Cause)
+		require.Equal(t, 2900*time.Millisecond, time.Since(began), "the fetch gets all the time that the refusal doesn't need")
+	})
+}
