@@ -6,19 +6,28 @@ kind: {{ $kind }}
 metadata:
   {{- include "coordsvc.metadata" (list $ "" $route.annotations $route.labels) | nindent 2 }}
 spec:
+  {{- /* The route spells out the defaults that Kubernetes would add, because Argo CD otherwise shows it as out of sync. */}}
   parentRefs:
-    {{- toYaml $route.parentRefs | nindent 4 }}
+    {{- range $route.parentRefs }}
+    - {{ mergeOverwrite (dict "group" "gateway.networking.k8s.io" "kind" "Gateway") . | toYaml | indent 6 | trim }}
+    {{- end }}
   {{- with $route.hostnames }}
   hostnames:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   rules:
     - backendRefs:
-        - name: {{ include "coordsvc.fullname" $ | quote }}
+        - group: ""
+          kind: Service
+          name: {{ include "coordsvc.fullname" $ | quote }}
           port: {{ ternary $.Values.service.httpPort $.Values.service.grpcPort (eq $kind "HTTPRoute") }}
-      {{- with $route.path | default "" | trimSuffix "/" }}
+          weight: 1
+      {{- $prefix := $route.path | default "" | trimSuffix "/" }}
+      {{- if eq $kind "HTTPRoute" }}
       matches:
-        - path: {type: PathPrefix, value: {{ quote . }}}
+        - path: {type: PathPrefix, value: {{ $prefix | default "/" | quote }}}
+      {{- end }}
+      {{- with $prefix }}
       filters:
         - type: URLRewrite
           urlRewrite:
