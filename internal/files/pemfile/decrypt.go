@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/youmark/pkcs8"
 
@@ -59,6 +60,9 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	switch header.Scheme.Algorithm.String() {
 	case schemePBES2:
 		key, _, err := pkcs8.ParsePrivateKey(der, []byte(password))
+		if err != nil && strings.HasPrefix(err.Error(), "pkcs8: unsupported") { // that package exports no errors
+			return nil, errCipher
+		}
 		if err != nil {
 			return nil, err
 		}
