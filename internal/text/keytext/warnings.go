@@ -3,6 +3,7 @@
 package keytext
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -48,7 +49,7 @@ type oddity struct {
 var oddities = []oddity{
 	{containsAny("\x00"), "contains a NUL byte, as UTF-16 text does", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
-	{isRow, "looks like a list", ListAdvice},
+	{isList, "looks like a list", ListAdvice},
 	{hasBlankEnd, "has leading or trailing whitespace", asIs + "remove the whitespace unless it is part of the key"},
 	{HasInvisible, "has an invisible character", asIs + "remove the character unless it is part of the key"},
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
@@ -101,6 +102,25 @@ func containsAny(chars string) func(string) bool {
 func isComment(line string) bool { return strings.HasPrefix(line, "#") }
 
 func isQuoted(key string) bool { return len(key) > 1 && spelling.Plain(key) != key }
+
+func isList(key string) bool { return isRow(key) || isPrintedList(key) }
+
+// printedList matches what programs print for a list, if that has no comma. Brackets must enclose the whole key, and braces
+// need quotes inside, because orders[1], [eu]orders[1] and {tenant} are ordinary keys.
+var printedList = regexp.MustCompile(`^(` + strings.Join([]string{
+	`\[([^\[\]]|\[[^\[\]]*\])*\]`,                     // most languages: ['a'], [a b], [a[1]], [object Set]
+	`\{['"].*['"]\}`,                                  // Python's set
+	`(dict_keys|dict_values|frozenset)\(.*\)`,         // Python's other collections
+	`Set\(\d+\) \{.*\}`,                               // JavaScript
+	`\[\]string\{.*\}|map\[.*:.*\]`,                   // Go
+	`System\.(Object\[\]|String\[\]|Collections\..*)`, // PowerShell prints only the type
+}, "|") + `)$`)
+
+// isPrintedList reports whether a key looks like a list that a script or a template has turned into text.
+func isPrintedList(key string) bool {
+	mayMatch := strings.ContainsAny(key, "[{(") || strings.HasPrefix(key, "System.") // spares most lookups the regexp
+	return mayMatch && printedList.MatchString(key)
+}
 
 // isRow reports whether a key looks like a list or a table row: it has separators such as tabs or commas, or runs of
 // spaces as in the output of kafka-consumer-groups.sh --describe.
