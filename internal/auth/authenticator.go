@@ -204,6 +204,10 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 	}
 
 	scheme, token, _ := strings.Cut(authorization[0], " ")
+	if strings.EqualFold(scheme, "Basic") {
+		return "", refuse(Unauthenticated, CauseMalformed, "the authorization header has a user name and password (Basic) instead of a bearer token; "+
+			"if you sent a token, check whether a .netrc file, a login in the URL or a proxy has replaced it")
+	}
 	token = strings.Trim(token, " ")
 	if len(token) > maxTokenLength {
 		return "", refuse(Unauthenticated, CauseMalformed, "the bearer token is longer than %d bytes", maxTokenLength)

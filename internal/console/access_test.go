@@ -59,6 +59,19 @@ func TestSignInFormExchangesAValidTokenForASessionCookie(t *testing.T) {
 	}
 }
 
+// A proxy that asks for a password passes it on with every request.
+func TestSignInPageNamesABasicLoginWithoutRevealingIt(t *testing.T) {
+	const login = "YW5uOmh1bnRlcjI=" // ann:hunter2
+	c := startAsOnCall(t).anonymous().with("Authorization", "Basic "+login)
+	page := c.get("brokers")
+	page.requireText(t, http.StatusUnauthorized, "user name and password (Basic)", "Sign in")
+	require.NotRegexp(t, login+"|hunter2", page.html)
+
+	c.post("sign-in", url.Values{"token": {"not a token"}}).requireText(t, http.StatusUnauthorized, "Paste only the token")
+	accepted := c.post("sign-in", url.Values{"token": {consoletest.OnCall}})
+	c.withCookies(accepted).get("brokers").requireText(t, http.StatusOK, "token:oncall")
+}
+
 func TestAuthorizationHeaderIsUsedIfTheCookieIsInvalid(t *testing.T) {
 	c := startAsOnCall(t)
 	c.header.Set("Cookie", "coordsvc-token-0=stale")

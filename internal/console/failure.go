@@ -65,7 +65,7 @@ func (p *page) failure(err error) *answer {
 		a.Tone, a.Headline = warn, plainHeadline(refusal.headline)
 	case cause == auth.CauseNoCredentials && p.Tokens:
 		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the coordsvc API.", true
-	case cause == auth.CauseMalformed:
+	case cause == auth.CauseMalformed && p.Screen == "sign-in": // on other screens, the user has not pasted anything
 		a.Tone, a.Cause, a.SignIn = locked, "This text is not a token. Paste only the token, without its name.", true
 	case s.Code() == codes.Unauthenticated:
 		a.Tone, a.SignIn = locked, p.Tokens
