@@ -34,7 +34,7 @@ func startAsOnCall(t *testing.T, changes ...func(*server.Config)) client {
 
 // simulate starts a console in simulated time, and runs the test with a client of the on-call user. Use it for the start
 // page and for unreachable clusters, where the console leaves out whatever it can't load within a short, fixed time.
-func simulate(t *testing.T, start func(*testing.T, ...func(*server.Config)) *consoletest.Site, test func(*testing.T, client)) {
+func simulate(t *testing.T, start func(testing.TB, ...func(*server.Config)) *consoletest.Site, test func(*testing.T, client)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // a read from Kafka can outlive its call, so let it finish

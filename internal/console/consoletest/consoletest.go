@@ -92,7 +92,7 @@ func Start(t testing.TB, changes ...func(*server.Config)) *Site {
 
 // StartOutages is like [Start], but serves a different set of simulated clusters: very large ones, and ones with outages
 // that Start doesn't simulate. They are separate because few tests need them.
-func StartOutages(t *testing.T, changes ...func(*server.Config)) *Site {
+func StartOutages(t testing.TB, changes ...func(*server.Config)) *Site {
 	t.Helper()
 	twoDown := democluster.Scene("frozen")
 	twoDown.Crashed = []int32{2, 3}
