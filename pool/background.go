@@ -38,6 +38,7 @@ func (c *Cluster) Start() {
 		}
 		c.work.Add(1)
 		go c.maintain()
+		c.work.Go(c.watchOffsets)
 
 		if c.cfg.DiscoverBrokers {
 			c.work.Go(c.visitBootstrap)

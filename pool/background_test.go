@@ -52,7 +52,7 @@ func TestPoolStaysReadyWhileIdleButNotDuringALongOutage(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				require.Equal(t, 1, network.Dials(stub.Addr()), "pings keep the connection from being closed as idle")
-				interval := pingInterval
+				interval := offsetsInterval // the requests for the offset replace every second ping
 				if name == "discovery" {
 					interval = refreshInterval
 				}

@@ -53,6 +53,7 @@ type broker struct {
 	agreesWith       *sharedList                // b.lastBrokerList, but comparable by pointer; nil if it lacks b.addr
 	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
+	progress         progress                   // whether the broker keeps applying metadata, see stale.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int
@@ -83,6 +84,9 @@ type broker struct {
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
+
+// hasOldMetadata reports whether the broker is cut off or stale, so that it may return outdated coordinators.
+func (b *broker) hasOldMetadata() bool { return b.cutOff || b.progress.stale }
 
 // version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }

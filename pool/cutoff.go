@@ -23,9 +23,9 @@ type peerList struct {
 	list   brokerList
 }
 
-// CutOff returns the addresses of brokers that still respond, but are missing from another broker's Metadata. They have
-// probably lost contact with the controllers, so their own Metadata is out of date. CutOff takes no lock and sends no
-// request. The caller must not change the result.
+// CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
+// from another broker's Metadata, and has probably lost contact with the controllers, or it has stopped applying metadata.
+// CutOff takes no lock and sends no request. The caller must not change the result.
 func (c *Cluster) CutOff() []string {
 	if addrs := c.cutOff.Load(); addrs != nil {
 		return *addrs
@@ -52,7 +52,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	}
 
 	from.cutOff = from.isOmittedFrom(from.peerList.list)
-	if from.cutOff && unchanged { // a stale list must not make newer brokers look cut off
+	if from.hasOldMetadata() && unchanged { // a stale list must not make newer brokers look cut off
 		c.publishCutOff()
 		return
 	}
@@ -101,7 +101,7 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 func (c *Cluster) publishCutOff() {
 	var addrs []string
 	for _, b := range c.brokers {
-		if b.cutOff && c.keepsWarm(b) {
+		if b.hasOldMetadata() && c.keepsWarm(b) {
 			addrs = append(addrs, b.addr)
 		}
 	}

@@ -353,6 +353,7 @@ func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
 		}
 		b.node.Store(kafkawire.NoNode)
 		b.rack, b.sharedBy = "", nil
+		b.progress = progress{}
 
 		if b.bootstrap {
 			return false

@@ -236,7 +236,7 @@ const (
 	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
 	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback            // a bootstrap address that Metadata does not list
-	rankCutOff              // the broker still responds, but the other brokers no longer list it
+	rankCutOff              // the broker still responds, but it is cut off or stale
 	rankAvoided             // the pool itself avoids the broker, see [health.avoid]
 	rankNone                // worse than any broker; a search starts with this rank
 )
@@ -245,7 +245,7 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	switch {
 	case b.health.avoid(now):
 		return rankAvoided
-	case b.cutOff:
+	case b.hasOldMetadata():
 		return rankCutOff
 	case slices.Contains(want.Avoid, b.addr):
 		return rankCallerAvoids
@@ -387,7 +387,7 @@ func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 		}
 
 		b := c.nextDial(want, now)
-		needsDial := b != nil && b.dialing == b.slowDials && !c.isAtYieldingLimit(want, b)
+		needsDial := b != nil && !want.noDial && b.dialing == b.slowDials && !c.isAtYieldingLimit(want, b)
 		if needsDial && !c.defersDial(w, b) {
 			c.dial(b)
 		}

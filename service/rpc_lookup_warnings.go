@@ -18,14 +18,14 @@ func (s *CoordinatorService) warning(q *query) *string {
 		return new(english.Capitalized(mixed.Error()))
 	}
 	if q.staleSource != "" {
-		return new(fmt.Sprintf("The results may be out of date, because they come from the broker at %s, which another broker no longer lists. "+
-			"Check the network between the brokers and the controllers.", q.staleSource))
+		return new(fmt.Sprintf("The results may be out of date, because they come from the broker at %s, which another broker no longer lists, "+
+			"or which has stopped applying metadata. Check that broker's log, and the network between the brokers and the controllers.", q.staleSource))
 	}
 	return nil
 }
 
-// cutOffSource checks whether any of the results came from a broker that is cut off from the controllers. It returns that
-// broker's address, or "" if there is none.
+// cutOffSource checks whether any of the results came from a broker with outdated metadata (see [pool.Cluster.CutOff]). It
+// returns that broker's address, or "" if there is none.
 func (s *CoordinatorService) cutOffSource(results []Result) string {
 	for _, addr := range s.cluster.CutOff() {
 		if slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy == addr }) {

@@ -231,3 +231,30 @@ func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 		require.NotContains(t, sources(), brokerAddr(2))
 	})
 }
+
+// Broker 3 stops applying metadata, and so it doesn't learn that the coordinator has moved away from broker 2.
+func TestLookupsAvoidAStaleBrokerAndWarnIfItIsTheLastOne(t *testing.T) {
+	for name, choice := range addressChoices {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Layout{Brokers: 3}, time.Millisecond)
+				s := l.service(t, choice)
+				l.brokers.Report(func(layout *democluster.Layout) {
+					layout.Stale = []int32{3}
+					layout.Down = []int32{2}
+				})
+				l.kill(2)
+				time.Sleep(30 * time.Second)
+				for range 20 {
+					resp := lookUpKey(t, s)
+					require.NotEqualValues(t, 2, resp.GetResult().GetCoordinator().GetNodeId())
+					require.Empty(t, resp.GetWarning())
+				}
+
+				l.kill(1)
+				time.Sleep(time.Minute)
+				require.Contains(t, lookUpKey(t, s).GetWarning(), "has stopped applying metadata")
+			})
+		})
+	}
+}

@@ -1,0 +1,153 @@
+package pool
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file detects stale brokers: KRaft brokers that have stopped applying metadata, for example because a disk hangs.
+// Like a broker that is cut off, a stale broker returns outdated coordinators, and the pool treats both alike (see
+// cutoff.go). But the other brokers still list a stale broker. Only its ApiVersions response gives it away, because that
+// has the offset of the metadata that it has applied.
+//
+// The pool reads these offsets in rounds. A broker is behind if it has not reached the offset that another broker had
+// reported a round earlier, so a lag of a few seconds or a slow link doesn't count. Kafka documents only that the value
+// grows, and a proxy may cache or invent it. So being behind is not always enough, see [progress.note].
+
+// offsetsInterval is the pause between two rounds. The pool needs up to two rounds to notice a stale broker. The pause is
+// a little shorter than two ping intervals, so that an idle broker gets this request instead of every second ping.
+const offsetsInterval = 2*pingInterval - time.Second
+
+// progress is what the pool knows about the metadata that a broker has applied. [Cluster.mu] guards it.
+type progress struct {
+	offset     int64 // the latest applied offset, or 0 if the broker reports none
+	advances   bool  // the offset has grown, so it isn't just a constant that a proxy has cached
+	keptUp     bool  // the broker has reached a target, so it counts in the same way as the others
+	stale      bool
+	unreadable bool // a proxy seems to drop the ApiVersions version that has the offset
+}
+
+// watchOffsets marks the stale brokers until the pool is closed.
+func (c *Cluster) watchOffsets() {
+	for {
+		select {
+		case <-c.base.Done():
+			return
+		case <-time.After(offsetsInterval):
+			c.compareOffsets(c.readOffsets())
+		}
+	}
+}
+
+// readOffsets returns the applied offsets of the brokers that respond. It leaves out the unhealthy brokers, because they
+// would delay the round, and the pool avoids them anyway.
+func (c *Cluster) readOffsets() map[*broker]int64 {
+	offsets := map[*broker]int64{}
+	var reading sync.WaitGroup
+
+	c.mu.Lock()
+	now := c.clock.now()
+	for _, b := range c.brokers {
+		isWorking := b.open() > 0 && !b.health.unhealthy(now)
+		if !isWorking || !c.keepsWarm(b) || b.progress.unreadable {
+			continue
+		}
+		reading.Go(func() {
+			offset, err := c.readOffset(b)
+			if err != nil {
+				return
+			}
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			offsets[b] = offset
+		})
+	}
+	c.mu.Unlock()
+
+	reading.Wait()
+	return offsets
+}
+
+// readOffset returns the applied offset of a broker, or 0 if it reports none. For the broker's health, the request counts
+// as a ping, because a response doesn't show that lookups work.
+func (c *Cluster) readOffset(b *broker) (int64, error) {
+	lease, err := c.acquire(c.base, Want{Addr: b.addr, noDial: true}, math.MaxInt)
+	if err != nil {
+		return 0, err
+	}
+	defer lease.Release()
+
+	// With ZooKeeper, the same field counts something else. And until a connection is accepted, a response to ApiVersions
+	// would hide a missing login (see [Lease.mayPingWithoutList]).
+	v := lease.featuresVersion()
+	if v < withFeatures || lease.UsesZooKeeper() || !lease.conn.Accepted() {
+		return 0, nil
+	}
+
+	isUntried := v > lease.conn.Versions().APIVersions
+	resp := new(kafkawire.APIVersionsResponse)
+	_, err = lease.exchangeOrReplace(c.base, oneRequest(c.connections.APIVersionsRequest(), resp, v))
+	if err != nil && isUntried {
+		// This version has failed during the negotiation too. Asking again would cost a connection in every round.
+		c.mu.Lock()
+		b.progress = progress{unreadable: true}
+		c.mu.Unlock()
+	}
+	return resp.FinalizedFeaturesEpoch, err
+}
+
+// compareOffsets decides which brokers are stale, from the offsets of one round.
+func (c *Cluster) compareOffsets(offsets map[*broker]int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	var target int64
+	for b, offset := range offsets {
+		target = max(target, b.progress.targetForOthers(offset))
+	}
+
+	for b, offset := range offsets {
+		wasStale := b.progress.stale
+		b.progress.note(offset, target)
+		switch isStale := b.progress.stale; {
+		case isStale && !wasStale:
+			b.log.Warn("the broker has stopped applying metadata, so lookups go to other brokers; check its log and its disks",
+				"applied_offset", offset, "expected_offset", target)
+		case wasStale && !isStale:
+			b.log.Info("the broker is applying metadata again")
+		}
+	}
+	c.publishCutOff()
+}
+
+// targetForOthers returns the offset that the other brokers must have reached, now that this broker reports latest. That
+// is its offset from the previous round, or 0 if its offsets don't behave like Kafka's.
+func (p *progress) targetForOthers(latest int64) int64 {
+	isCredible := latest > p.offset || latest == p.offset && p.advances
+	if !isCredible {
+		return 0
+	}
+	return p.offset
+}
+
+// note records the broker's latest offset, and decides whether the broker is stale.
+func (p *progress) note(latest, target int64) {
+	isBehind := latest < target
+	switch {
+	case latest == 0 || p.offset == 0 || latest < p.offset:
+		// There is nothing to compare with. An offset goes back if the cluster was recreated, or if a proxy invents it.
+		*p = progress{}
+	case latest == p.offset:
+		p.stale = p.stale || isBehind // the broker stays stale even if no other broker responds anymore
+	default:
+		// An offset that grows, but has never kept up with the others, may be a proxy's own counter.
+		p.stale = isBehind && (p.stale || p.keptUp)
+		p.advances = true
+	}
+
+	p.keptUp = p.keptUp || target > 0 && !isBehind
+	p.offset = latest
+}

@@ -1,0 +1,296 @@
+package pool
+
+import (
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// staleWithin is how soon the manual promises that a running service notices a stale broker.
+const staleWithin = 30 * time.Second
+
+// An offsetFunc returns the applied offset of a broker. The argument current is the offset of a healthy broker.
+type offsetFunc func(node int32, current int64) int64
+
+func healthyOffsets(_ int32, current int64) int64 { return current }
+
+// A kraftCluster is a started pool and its brokers, which report applied offsets as an idle KRaft cluster does.
+type kraftCluster struct {
+	*Cluster
+	stubs   []*kafkatest.Stub
+	began   time.Time
+	offsets atomic.Pointer[offsetFunc]
+}
+
+type kraftOptions struct {
+	brokers   int // 3 if zero
+	zooKeeper bool
+	roundTrip time.Duration // of ApiVersions and Metadata
+	offsets   offsetFunc    // healthyOffsets if nil
+	adjust    []func(*Config)
+}
+
+func withKRaft(t *testing.T, o kraftOptions, test func(*testing.T, *kraftCluster)) {
+	t.Helper()
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		k := &kraftCluster{began: time.Now()}
+		k.report(healthyOffsets)
+		if o.offsets != nil {
+			k.report(o.offsets)
+		}
+
+		k.stubs = kafkatest.NewStubs(t, max(3, o.brokers), kafkatest.StubConfig{Network: network})
+		for _, stub := range k.stubs {
+			if o.zooKeeper {
+				const leaderAndIsr = 4
+				stub.SetAPI(leaderAndIsr, kafkawire.VersionRange{})
+			}
+			node := stub.Broker().NodeID
+			answer := func(r *kafkatest.Request) {
+				resp := r.DefaultAnswer()
+				if versions, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+					versions.FinalizedFeaturesEpoch = (*k.offsets.Load())(node, k.current())
+				}
+				r.Conn.Sleep(o.roundTrip)
+				r.Reply(resp)
+			}
+			stub.On(kafkawire.APIKeyAPIVersions, answer)
+			stub.On(kafkawire.APIKeyMetadata, answer)
+		}
+
+		k.Cluster = newCluster(t, network, kafkatest.Addrs(k.stubs[:3]...), o.adjust...)
+		k.Start()
+		test(t, k)
+	})
+}
+
+// current returns the offset of a healthy broker. An idle controller writes two records per second.
+func (k *kraftCluster) current() int64 { return 1000 + time.Since(k.began).Milliseconds()/500 }
+
+func (k *kraftCluster) report(offsets offsetFunc) { k.offsets.Store(&offsets) }
+
+// stall makes broker 3 stop applying metadata.
+func (k *kraftCluster) stall() {
+	stalledAt := k.current()
+	k.report(onBroker3(func(int64) int64 { return stalledAt }))
+}
+
+func onBroker3(offset func(current int64) int64) offsetFunc {
+	return func(node int32, current int64) int64 {
+		if node == 3 {
+			return offset(current)
+		}
+		return current
+	}
+}
+
+// choices returns the addresses that the pool chooses for callers that accept any broker.
+func (k *kraftCluster) choices(t *testing.T) map[string]bool {
+	t.Helper()
+	chosen := map[string]bool{}
+	for range 2 * len(k.stubs) {
+		lease := acquire(t, k.Cluster)
+		chosen[lease.Addr()] = true
+		lease.Release()
+	}
+	return chosen
+}
+
+func (k *kraftCluster) requireNeverStale(t *testing.T) {
+	t.Helper()
+	require.Never(t, func() bool { return k.CutOff() != nil }, time.Minute, time.Second)
+}
+
+func TestStaleBrokerIsAvoidedUntilItCatchesUp(t *testing.T) {
+	for name, options := range map[string]kraftOptions{
+		"three brokers": {},
+		"150 brokers":   {brokers: 150},
+		"slow link":     {roundTrip: 400 * time.Millisecond},
+		"no discovery":  {adjust: []func(*Config){withoutDiscovery}},
+	} {
+		// The worst moment for a stall is just after a round.
+		for _, healthyFor := range []time.Duration{0, 2*offsetsInterval + time.Second} {
+			t.Run(name+" after "+healthyFor.String(), func(t *testing.T) {
+				withKRaft(t, options, func(t *testing.T, k *kraftCluster) {
+					addr := k.stubs[2].Addr()
+					time.Sleep(healthyFor)
+					k.stall()
+					time.Sleep(staleWithin)
+					require.Equal(t, []string{addr}, k.CutOff())
+					require.NotContains(t, k.choices(t), addr)
+
+					k.report(healthyOffsets)
+					time.Sleep(offsetsInterval + time.Second)
+					require.Empty(t, k.CutOff())
+				})
+			})
+		}
+	}
+}
+
+func TestBrokerThatAppliesMetadataTooSlowlyIsStale(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(time.Minute)
+		slowFrom := k.current()
+		k.report(onBroker3(func(current int64) int64 { return slowFrom + (current-slowFrom)/10 }))
+		time.Sleep(staleWithin)
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+	})
+}
+
+// With metadata.max.idle.interval.ms=0, the offsets move only when the cluster changes.
+func TestStaleBrokerIsFoundIfTheControllerWritesNoIdleRecords(t *testing.T) {
+	idle := func(int32, int64) int64 { return 100 }
+	withKRaft(t, kraftOptions{offsets: idle}, func(t *testing.T, k *kraftCluster) {
+		k.requireNeverStale(t)
+		k.report(func(node int32, _ int64) int64 { return map[int32]int64{1: 101, 2: 101, 3: 100}[node] })
+		time.Sleep(staleWithin)
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+	})
+}
+
+func TestStaleBrokerIsFoundWhileAllItsConnectionsAreBusy(t *testing.T) {
+	oneConnection := func(cfg *Config) { cfg.MaxConnectionsPerBroker = 1 }
+	withKRaft(t, kraftOptions{adjust: []func(*Config){oneConnection}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		end := time.Now().Add(staleWithin)
+		var callers sync.WaitGroup
+		for range 10 {
+			callers.Go(func() {
+				for time.Now().Before(end) {
+					if lease, err := k.Acquire(t.Context(), 0); err == nil {
+						time.Sleep(50 * time.Millisecond)
+						lease.Release()
+					}
+				}
+			})
+		}
+		callers.Wait()
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+	})
+}
+
+func TestStaleBrokerIsTheLastChoiceAndStaysMarked(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		addr := k.stubs[2].Addr()
+		k.stall()
+		time.Sleep(staleWithin)
+		k.stubs[0].Down()
+		k.stubs[1].Down()
+		time.Sleep(time.Minute)
+		require.Equal(t, map[string]bool{addr: true}, k.choices(t))
+		require.Equal(t, []string{addr}, k.CutOff())
+	})
+}
+
+// The stale broker still has the broker list from before broker 4 joined.
+func TestStaleBrokerDoesNotMakeANewBrokerLookCutOff(t *testing.T) {
+	withKRaft(t, kraftOptions{brokers: 4}, func(t *testing.T, k *kraftCluster) {
+		formCluster(k.stubs[:3]...)
+		k.stall()
+		time.Sleep(staleWithin)
+		formCluster(k.stubs...)
+		k.stubs[2].SetBrokers(k.stubs[0].Broker(), k.stubs[1].Broker(), k.stubs[2].Broker())
+		require.Never(t, func() bool { return len(k.CutOff()) != 1 }, time.Minute, 100*time.Millisecond)
+		require.Contains(t, k.choices(t), k.stubs[3].Addr())
+	})
+}
+
+func TestHealthyBrokersAreNeverStale(t *testing.T) {
+	stalled := onBroker3(func(int64) int64 { return 1 })
+	for name, options := range map[string]kraftOptions{
+		"three brokers":             {},
+		"150 brokers":               {brokers: 150},
+		"slow link":                 {roundTrip: 400 * time.Millisecond},
+		"a lag of eight seconds":    {offsets: onBroker3(func(current int64) int64 { return current - 16 })},
+		"one broker reports none":   {offsets: onBroker3(func(int64) int64 { return 0 })},
+		"a proxy caches offsets":    {offsets: func(node int32, _ int64) int64 { return 1000 * int64(node) }},
+		"each proxy has a counter":  {offsets: func(node int32, current int64) int64 { return 1000*int64(node) + current }},
+		"a proxy makes up one peak": {offsets: onBroker3(func(int64) int64 { return 1 << 40 })},
+		"ZooKeeper":                 {zooKeeper: true, offsets: stalled},
+		"ApiVersions v2":            {offsets: stalled, adjust: []func(*Config){func(cfg *Config) { cfg.MaxAPIVersions = 2 }}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withKRaft(t, options, func(t *testing.T, k *kraftCluster) { k.requireNeverStale(t) })
+		})
+	}
+}
+
+// In the new cluster, the offsets start again from a low value.
+func TestNoBrokerIsStaleAfterTheClusterWasRecreated(t *testing.T) {
+	for _, hasNewID := range []bool{false, true} {
+		t.Run("new id: "+strconv.FormatBool(hasNewID), func(t *testing.T) {
+			withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+				k.stall()
+				time.Sleep(staleWithin)
+				require.NotEmpty(t, k.CutOff())
+
+				recreatedAt := k.current()
+				k.report(func(_ int32, current int64) int64 { return 1 + current - recreatedAt })
+				for _, stub := range k.stubs {
+					if hasNewID {
+						stub.SetClusterID("recreated")
+					}
+					stub.Disconnect()
+				}
+				time.Sleep(staleWithin)
+				k.requireNeverStale(t)
+				require.Len(t, k.choices(t), 3)
+			})
+		})
+	}
+}
+
+// On a slow link, a round often begins while a ping is using the broker's only connection.
+func TestOffsetsCostOneRequestPerRoundAndNoConnection(t *testing.T) {
+	const rounds = 30
+	withKRaft(t, kraftOptions{roundTrip: 400 * time.Millisecond, adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(offsetsInterval / 2)
+		stub := k.stubs[2]
+		stub.Forget()
+		accepted := stub.Accepted()
+		time.Sleep(rounds * offsetsInterval)
+		require.InDelta(t, rounds-1, stub.Count(kafkawire.APIKeyAPIVersions), 1)
+		require.Equal(t, accepted, stub.Accepted())
+	})
+}
+
+func TestOffsetRequestDoesNotCountAsAWorkingLookup(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		k.mu.Lock()
+		b := k.brokers[0]
+		k.mu.Unlock()
+		b.health.failedLookups.Store(1)
+		time.Sleep(staleWithin)
+		require.EqualValues(t, 1, b.health.failedLookups.Load())
+	})
+}
+
+// The negotiation falls back to v0 behind such a proxy, so lookups work.
+func TestProxyThatDropsApiVersionsV3IsAskedForItsOffsetOnlyOnce(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		var dropped atomic.Int32
+		stub.On(kafkawire.APIKeyAPIVersions, func(r *kafkatest.Request) {
+			if r.Version < withFeatures {
+				kafkatest.Default(r)
+				return
+			}
+			dropped.Add(1)
+			r.Conn.Close()
+		})
+		newCluster(t, network, kafkatest.Addrs(stub)).Start()
+		time.Sleep(staleWithin)
+
+		before := dropped.Load()
+		time.Sleep(staleWithin)
+		require.Equal(t, before, dropped.Load())
+	})
+}
