@@ -58,7 +58,7 @@
 //
 //   - The broker that a lookup returns must lead the key's partition, unless the lookup has a warning. This rule doesn't
 //     apply if the quorum is lost while a broker is cut off, because nobody can then tell whose Metadata is the newest.
-//     A lookup may also repeat what a stalled broker says, because lookups don't check for that fault.
+//     The lookup command may also repeat what a stalled broker says, but the service must stop asking it in 30 seconds.
 //   - If coordsvc calls the cluster healthy, every broker must be up and every replica in sync. Every write must work.
 //   - The drill stops one broker that coordsvc calls safe to stop. Writes that worked before must still work, and no
 //     record may be lost.

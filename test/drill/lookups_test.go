@@ -21,7 +21,13 @@ type lookups struct {
 // reveal this. Only the service's pings (every 5 seconds) and its Metadata refreshes (about every 3 seconds) do.
 const noticeTime = 6 * time.Second
 
+// stallNoticeTime is how long the service may take to notice that a broker has stopped applying metadata.
+const stallNoticeTime = 30 * time.Second
+
 func (r *round) lookup(question, keyType string) error {
+	if len(r.stalled) > 0 {
+		time.Sleep(time.Until(r.stalledSince.Add(stallNoticeTime)))
+	}
 	if len(r.cutOff()) > 0 {
 		time.Sleep(time.Until(r.steadySince.Add(noticeTime)))
 	}
@@ -61,7 +67,9 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 			r.complain(about, result.Error)
 		case warning != "":
 			r.complain(about, warning)
-		case r.stalledBrokerNames(result.Coordinator.NodeID, p): // a plain lookup doesn't check for stalled metadata
+		case by == service && r.isStalledAt(result.AnsweredBy):
+			r.disagree(about, "%s answered without a warning, but that broker is stalled", result.AnsweredBy)
+		case by == terminal && r.stalledBrokerNames(result.Coordinator.NodeID, p): // a command ends before it can notice the stall
 		case result.Coordinator.NodeID != r.found[p].leader && !undecidable:
 			r.disagree(about, "%s names broker %d without a warning, but a commit in %v %v", result.AnsweredBy, result.Coordinator.NodeID, p, r.found[p])
 		case by == service && r.down[result.Coordinator.NodeID]: // the lookup command doesn't contact the coordinator

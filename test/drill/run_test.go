@@ -31,6 +31,7 @@ type run struct {
 	starting           map[int32]func(context.Context) error // each function lets a broker finish starting
 	stalled            map[int32]func() error                // each function lets a broker apply metadata again
 	controllerIsDown   bool                                  // the dedicated controller is down
+	stalledSince       time.Time
 	stuckSince         time.Time
 	mustKnowHang       bool // the service has had enough time to notice stuck request handlers
 	usesLongTimeout    bool // calls to coordsvc use a long timeout

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,6 +34,7 @@ func (r *run) stallMetadata(b *kafkatest.Broker) error {
 		return err
 	}
 	r.stalled[b.ID] = resume
+	r.stalledSince = time.Now()
 	r.outdated[b.ID] = true
 
 	stalledAt, err := appliedOffset(b)
@@ -124,6 +126,11 @@ func (c *cluster) reorderAll(replicas map[topicPartition][]int32) error {
 		changes.Go(func() error { return c.reorder(p, order) })
 	}
 	return changes.Wait()
+}
+
+// isStalledAt reports whether the address belongs to a stalled broker.
+func (r *run) isStalledAt(addr string) bool {
+	return slices.ContainsFunc(r.Brokers(), func(b *kafkatest.Broker) bool { return r.isStalled(b.ID) && r.listenerOf(b) == addr })
 }
 
 // stalledBrokerNames reports whether a stalled broker's Metadata names the given broker as the leader of p.
