@@ -54,7 +54,7 @@ func (s *Signer) Message(ctx context.Context, host string) (string, error) {
 	if region = cmp.Or(region, cfg.Region); region == "" {
 		return "", errors.New("the broker's host name contains no AWS region; set kafka.sasl.aws.region or AWS_REGION")
 	}
-	credentials, err := s.credentials.retrieve(ctx, cfg.Credentials)
+	credentials, err := cfg.Credentials.Retrieve(ctx)
 	if err != nil {
 		return "", err
 	}
