@@ -85,11 +85,10 @@ type deliveryErrors struct {
 
 // Handle implements [otel.ErrorHandler].
 func (e *deliveryErrors) Handle(err error) {
-	var escape url.EscapeError
 	switch {
 	case errors.Is(err, resource.ErrPartialResource):
 		return // NewTracing has reported it
-	case errors.As(err, &escape):
+	case strings.Contains(err.Error(), "invalid percent-encoding"): // the SDK has no type for this error
 		e.escape.Do(func() {
 			e.logger.Warn("OTEL_RESOURCE_ATTRIBUTES has an invalid percent sign; write %25 for the character itself")
 		})
@@ -129,6 +128,7 @@ func deliveryError(err error) error {
 	var ours safeError
 	var network *net.OpError
 	var certificate *tls.CertificateVerificationError
+	exportTimedOut := strings.Contains(err.Error(), "exporter export timeout") // the exporter has no type for this error
 	switch {
 	case errors.As(err, &ours):
 		return ours
@@ -140,7 +140,7 @@ func deliveryError(err error) error {
 		return safeError(http.ErrSchemeMismatch.Error())
 	case strings.Contains(err.Error(), "request failure: body: "): // the exporter's wording for an HTTP status that it retries
 		return safeError("the collector is overloaded or not available (429, 502, 503 or 504)")
-	case errors.Is(err, context.DeadlineExceeded), os.IsTimeout(err):
+	case exportTimedOut, errors.Is(err, context.DeadlineExceeded), os.IsTimeout(err):
 		return safeError("the collector did not respond in time")
 	case errors.Is(err, context.Canceled):
 		return safeError("canceled")

@@ -93,6 +93,16 @@ func TestCredentialEchoedByTheTraceCollectorIsKeptOutOfLogsAndErrors(t *testing.
 	}
 }
 
+func TestTraceExportErrorSaysThatTheCollectorDidNotRespond(t *testing.T) {
+	testenv.RequireFullRun(t) // waits for the real timeout
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer silent.Close()
+
+	_, err = exportSpan(t, "http://"+silent.Addr().String())
+	require.ErrorContains(t, err, "the collector did not respond in time")
+}
+
 func TestTraceExportErrorNamesTheProxyEnvironmentVariable(t *testing.T) {
 	for _, scheme := range []string{"http", "https"} {
 		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)

@@ -54,9 +54,18 @@ type Tracing struct {
 	ratio    float64
 }
 
-// deliveryTimeout limits one attempt to send spans to the collector. Meanwhile, new spans wait in a bounded queue, and
-// are dropped if it is full. Calls never wait for the collector.
+// deliveryTimeout limits the time to send one batch of spans to the collector. Meanwhile, new spans wait in a bounded
+// queue, and are dropped if it is full. Calls never wait for the collector.
 const deliveryTimeout = 5 * time.Second
+
+// deliveryRetries ends the retries of a batch after a second. The exporter also retries a refused connection, so with its
+// default pauses, a collector that is down would delay each shutdown, and the warning would name only a timeout.
+var deliveryRetries = otlptracehttp.RetryConfig{
+	Enabled:         true,
+	InitialInterval: 250 * time.Millisecond,
+	MaxInterval:     time.Second,
+	MaxElapsedTime:  time.Second,
+}
 
 // NewTracing starts tracing. It doesn't connect to the collector until there are spans to send.
 func NewTracing(cfg TracingConfig) (*Tracing, error) {
@@ -71,7 +80,12 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 		if err != nil {
 			return nil, err
 		}
-		options := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(to), otlptracehttp.WithTimeout(deliveryTimeout), otlptracehttp.WithProxy(envproxy.URL)}
+		options := []otlptracehttp.Option{
+			otlptracehttp.WithEndpointURL(to),
+			otlptracehttp.WithTimeout(deliveryTimeout),
+			otlptracehttp.WithRetry(deliveryRetries),
+			otlptracehttp.WithProxy(envproxy.URL),
+		}
 		if headers := readHeaders(cfg.Logger); headers != nil {
 			options = append(options, otlptracehttp.WithHeaders(headers))
 		}

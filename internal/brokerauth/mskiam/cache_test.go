@@ -115,13 +115,15 @@ type temporarySource struct {
 }
 
 var temporarySources = map[string]temporarySource{
-	"role setting":                  {profile: keyLines("ONE", ""), role: aRole},
-	"web identity":                  {profile: "web_identity_token_file = DIR/token\nrole_arn = " + aRole},
-	"instance role":                 {},
-	"credential_process":            {profile: "credential_process = cat DIR/credentials"},
-	"SSO":                           {profile: "sso_start_url = https://sso.example\nsso_region = eu-west-1\nsso_account_id = 1\nsso_role_name = reader"},
-	"role setting on a container":   {profile: "# container", role: aRole, chained: true},
-	"profile's role on a container": {profile: "credential_source = EcsContainer\nrole_arn = " + aRole, chained: true},
+	"role setting":                    {profile: keyLines("ONE", ""), role: aRole},
+	"web identity":                    {profile: "web_identity_token_file = DIR/token\nrole_arn = " + aRole},
+	"instance role":                   {},
+	"credential_process":              {profile: "credential_process = cat DIR/credentials"},
+	"SSO":                             {profile: "sso_start_url = https://sso.example\nsso_region = eu-west-1\nsso_account_id = 1\nsso_role_name = reader"},
+	"container":                       {profile: "# container"},
+	"role setting on a container":     {profile: "# container", role: aRole, chained: true},
+	"profile's role on a container":   {profile: "credential_source = EcsContainer\nrole_arn = " + aRole, chained: true},
+	"profile's role on instance role": {profile: "credential_source = Ec2InstanceMetadata\nrole_arn = " + aRole, chained: true},
 }
 
 // run runs a test in simulated time, with a Signer that uses the source.
