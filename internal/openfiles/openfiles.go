@@ -1,5 +1,5 @@
-// Package openfiles recognizes that coordsvc has run out of file descriptors. A connection that fails for this reason
-// never reached the server, so the failure must not be blamed on the server.
+// Package openfiles knows the limit on file descriptors, and recognizes that coordsvc has run out of them. A connection
+// that fails for this reason never reached the server, so the failure must not be blamed on the server.
 package openfiles
 
 import (
@@ -10,7 +10,7 @@ import (
 )
 
 // Advice says what to do about a [Shortage].
-const Advice = "raise the limit of open files (ulimit -n), or find the caller that leaves its connections to coordsvc open"
+const Advice = "raise the limit of open files (ulimit -n), or lower pool.max-connections-per-broker"
 
 var (
 	errProcess = &shortageError{"coordsvc itself has too many open files", syscall.EMFILE}

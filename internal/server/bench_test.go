@@ -2,8 +2,13 @@ package server
 
 import (
 	"fmt"
+	"log/slog"
+	"net"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
@@ -37,6 +42,38 @@ func BenchmarkEncodeResponse(b *testing.B) {
 				}
 				b.SetBytes(int64(len(text)))
 			}
+		})
+	}
+}
+
+// BenchmarkFollowingGRPCCalls measures a bare gRPC call with and without the stats handler that the limit on connections
+// needs. The figures include the client.
+func BenchmarkFollowingGRPCCalls(b *testing.B) {
+	for _, isFollowed := range []bool{false, true} {
+		b.Run(fmt.Sprint("followed=", isFollowed), func(b *testing.B) {
+			port, err := net.Listen("tcp", "127.0.0.1:0")
+			require.NoError(b, err)
+			var options []grpc.ServerOption
+			if isFollowed {
+				conns := newConnections(1, slog.New(slog.DiscardHandler))
+				port = conns.listener(port, grpcPort)
+				options = append(options, grpc.StatsHandler(grpcEvents{conns: conns}))
+			}
+			server := grpc.NewServer(options...)
+			coordsvcv1.RegisterCoordinatorServiceServer(server, &fakeService{})
+			go server.Serve(port)
+			defer server.Stop()
+
+			channel, err := grpc.NewClient(port.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+			require.NoError(b, err)
+			defer channel.Close()
+			client := coordsvcv1.NewCoordinatorServiceClient(channel)
+
+			measureCPU(b, func() {
+				if _, err := client.GetCoordinator(b.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"}); err != nil {
+					b.Fatal(err)
+				}
+			})
 		})
 	}
 }

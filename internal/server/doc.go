@@ -17,6 +17,9 @@
 //
 // The pages of the console (console.go) also call the service through inProcess (inprocess.go).
 //
+// Below the calls, connections.go limits the open connections of all three ports, and connections_idle.go chooses the
+// connection to close at that limit.
+//
 // # Terms
 //
 //   - A step is one interceptor in the chain.

@@ -14,9 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, logger *slog.Logger) *grpc.Server {
+func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, conns *connections, logger *slog.Logger) *grpc.Server {
 	g := grpc.NewServer(append(grpcLimits(cfg),
 		grpc.Creds(access.grpcCredentials()),
+		grpc.StatsHandler(grpcEvents{conns: conns}),
 		grpc.NumStreamWorkers(streamWorkers),
 		grpc.ForceServerCodecV2(apicodec.Protobuf{}),
 		grpc.UnaryInterceptor(calls.unary()),

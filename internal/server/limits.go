@@ -51,6 +51,14 @@ const (
 	streamWindow = 64 << 10
 	connWindow   = 4 << 20
 
+	// tlsReadBuffer replaces grpc-go's read buffer of 32 KiB if TLS is on, because each connection then keeps that buffer
+	// even while it is idle. A small buffer costs no system calls, because crypto/tls has one of its own.
+	tlsReadBuffer = 1 << 10
+
+	// maxFrameBytes limits an HTTP/2 frame on the REST port, because an idle connection keeps a buffer for the largest frame
+	// that it has read. net/http would allow 1 MiB.
+	maxFrameBytes = 16 << 10
+
 	// streamWorkers is the number of goroutines that grpc-go reuses for calls, which saves growing a new stack for each
 	// call. If all of them are busy, a call gets a new goroutine.
 	streamWorkers = 64
@@ -90,7 +98,7 @@ const (
 // Connections have a maximum age, so that clients behind a load balancer reconnect and also reach new coordsvc instances.
 // At that age, calls in flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
 func grpcLimits(cfg Config) []grpc.ServerOption {
-	return []grpc.ServerOption{
+	options := []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
 		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connWindow),
@@ -108,6 +116,10 @@ func grpcLimits(cfg Config) []grpc.ServerOption {
 			Timeout:               pingTimeout,
 		}),
 	}
+	if cfg.TLS.Enabled {
+		options = append(options, grpc.ReadBufferSize(tlsReadBuffer))
+	}
+	return options
 }
 
 // limiter enforces the limits on the number, memory and size of gRPC and REST calls.

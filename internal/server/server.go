@@ -101,6 +101,8 @@ type Config struct {
 
 	headerTimeout, bodyTimeout time.Duration // only tests change these from readHeaderTimeout and readBodyTimeout
 
+	maxConnections int // only tests set this; 0 derives the limit from the process's own limits
+
 	after func(time.Duration) <-chan time.Time // lets tests control the wait for DrainDelay; nil means time.After
 }
 
@@ -173,6 +175,7 @@ type Server struct {
 	ready  func() bool
 
 	access   *access
+	conns    *connections
 	inFlight *inFlight
 	memory   *memory
 	drain    drain
@@ -214,6 +217,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	cfg.MaxMemory = cfg.Memory()
 	limits := newLimiter(cfg)
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
+	s.conns = newConnections(cfg.connectionLimit(), logger)
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())
 
 	// Every call passes these steps, outermost first.
@@ -235,10 +239,11 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	if err != nil {
 		return nil, err
 	}
-	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, logger) }
+	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, s.conns, logger) }
 	s.rest = &http.Server{
 		Handler:           rest,
-		ConnContext:       recordConnectTime,
+		ConnState:         s.conns.followHTTP,
+		ConnContext:       s.conns.restContext,
 		ReadHeaderTimeout: cfg.headerTimeout,
 		// net/http starts both ReadTimeout and WriteTimeout when the request arrives, and they keep running while the handler
 		// works. So both include cfg.MaxTimeout, the longest time that an API call may take.
@@ -246,12 +251,14 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,
 		TLSConfig:                    access.restTLS(),
+		HTTP2:                        &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes},
 		MaxHeaderBytes:               4 * maxHeaderBytes, // above our own limit, which checkHead enforces with a clearer error
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
 	}
 	s.admin = &http.Server{
 		Handler:           newAdmin(ready, cfg.Clusters, &s.drain.stopping, adminPages(cfg)),
+		ConnState:         s.conns.followHTTP,
 		ReadHeaderTimeout: cfg.headerTimeout,
 		ReadTimeout:       cfg.headerTimeout,
 		WriteTimeout:      writeSlack,
@@ -272,11 +279,12 @@ func (s *Server) Listen() error {
 	}
 	ports := []struct {
 		name, setting, address string
+		kind                   portKind
 		listener               *net.Listener
 	}{
-		{"gRPC", "grpc.address", s.cfg.GRPCAddress, &s.grpcListener},
-		{"REST", "http.address", s.cfg.HTTPAddress, &s.restListener},
-		{"admin", "admin.address", s.cfg.AdminAddress, &s.adminListener},
+		{"gRPC", "grpc.address", s.cfg.GRPCAddress, grpcPort, &s.grpcListener},
+		{"REST", "http.address", s.cfg.HTTPAddress, restPort, &s.restListener},
+		{"admin", "admin.address", s.cfg.AdminAddress, adminPort, &s.adminListener},
 	}
 
 	for i, p := range ports {
@@ -292,13 +300,14 @@ func (s *Server) Listen() error {
 			}
 			return fmt.Errorf("cannot listen for %s on %q (setting %s): %w%s", p.name, p.address, p.setting, err, hint)
 		}
-		*p.listener = &loggedListener{Listener: l, logger: s.logger}
+		*p.listener = s.conns.listener(&loggedListener{Listener: l, logger: s.logger}, p.kind)
 	}
 
 	for _, p := range ports {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
+	s.logger.Info("limit for the connections of all ports", "connections", s.conns.limit)
 	s.warnInsecure()
 	return nil
 }

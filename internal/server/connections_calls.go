@@ -1,0 +1,89 @@
+package server
+
+import (
+	"container/list"
+	"context"
+	"net"
+	"time"
+)
+
+// slowReadRate is how many bytes per second we expect even a slow client to read.
+const slowReadRate = 64 << 10
+
+// A connection is an open connection from a caller.
+type connection struct {
+	owner    *connections
+	socket   net.Conn
+	port     portKind
+	host     string
+	accepted time.Time
+
+	// owner.mu guards the remaining fields.
+	calls  int  // the calls in progress, and the responses that may still be on their way
+	active bool // net/http has a request in progress, which counts as one call
+	used   bool // a call has begun at some time
+	large  bool // the connection counts twice
+
+	// These fields belong to idleConnections.
+	queue     *idleQueue // nil while the connection is not idle
+	place     *list.Element
+	idleSince time.Time
+}
+
+// connectionKey is the context key for the *connection of a call.
+type connectionKey struct{}
+
+// updateConnection applies change to the connection of ctx, if it has one.
+func updateConnection(ctx context.Context, change func(*connections, *connection)) {
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
+		c.update(change)
+	}
+}
+
+// update calls change while it holds c.owner.mu.
+func (c *connection) update(change func(*connections, *connection)) {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	change(c.owner, c)
+}
+
+// isUnusedChannel reports whether c is a gRPC connection that has never carried a call.
+func (c *connection) isUnusedChannel() bool { return c.port == grpcPort && !c.used }
+
+// beginCall keeps c open until the matching endCall. The caller holds cs.mu.
+func (cs *connections) beginCall(c *connection) {
+	cs.idle.remove(c)
+	c.calls++
+	c.used = true
+}
+
+// endCall makes c idle if this was its last call. The caller holds cs.mu.
+func (cs *connections) endCall(c *connection) {
+	c.calls--
+	if c.calls == 0 && cs.isOpen(c) {
+		cs.idle.add(c)
+	}
+}
+
+// countTwice records that c has read a large request over TLS. The caller holds cs.mu.
+func (cs *connections) countTwice(c *connection) {
+	if !c.large && cs.isOpen(c) {
+		c.large = true
+		cs.large++
+	}
+}
+
+// keepOpenToSend treats the HTTP/2 connection of ctx as busy while a slow client may still be reading a response of the
+// given size, in bytes. We can't know when the response has arrived: grpc-go ends a call once it has queued the response,
+// and the kernel drops the unsent data of a closed socket when the client's next WINDOW_UPDATE arrives.
+func keepOpenToSend(ctx context.Context, size int) {
+	needed := min(time.Duration(size)*time.Second/slowReadRate, writeSlack)
+	if needed <= minIdleTime {
+		return
+	}
+
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
+		c.update((*connections).beginCall)
+		time.AfterFunc(needed, func() { c.update((*connections).endCall) })
+	}
+}

@@ -1,0 +1,123 @@
+package server
+
+import (
+	"context"
+	"net"
+	"syscall"
+
+	"google.golang.org/grpc/credentials"
+	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/stats"
+)
+
+// handshakesToCheck limits the work of forgetFailedHandshakes for each new connection.
+const handshakesToCheck = 32
+
+// endpoints identifies a gRPC connection, because grpc-go reports only its addresses.
+type endpoints struct{ local, remote string }
+
+func endpointsOf(socket net.Conn) endpoints {
+	return endpoints{socket.LocalAddr().String(), socket.RemoteAddr().String()}
+}
+
+// expectHandshake lets TagConn find c. The caller holds cs.mu.
+func (cs *connections) expectHandshake(c *connection) {
+	key := endpointsOf(c.socket)
+	if failed := cs.handshakes[key]; failed != nil { // the client has reused its port
+		cs.forget(failed)
+	}
+	cs.handshakes[key] = c
+}
+
+// endHandshake undoes expectHandshake. The caller holds cs.mu.
+func (cs *connections) endHandshake(c *connection) {
+	if key := endpointsOf(c.socket); cs.handshakes[key] == c {
+		delete(cs.handshakes, key)
+	}
+}
+
+// forgetFailedHandshakes looks for the connections whose handshake has failed or timed out, because grpc-go closes those
+// without reporting it. If there are many handshakes, a sample is enough to find room. The caller holds cs.mu.
+func (cs *connections) forgetFailedHandshakes() {
+	checked := 0
+	for _, c := range cs.handshakes {
+		if isClosed(c.socket) {
+			cs.forget(c)
+		}
+		checked++
+		if checked == handshakesToCheck {
+			return
+		}
+	}
+}
+
+// isClosed reports whether this process has closed socket. It makes no system call.
+func isClosed(socket net.Conn) bool {
+	file, ok := socket.(syscall.Conn)
+	if !ok {
+		return false
+	}
+	raw, err := file.SyscallConn()
+	return err != nil || raw.Control(func(uintptr) {}) != nil
+}
+
+// grpcEvents is the [stats.Handler] that tells connections what happens on the gRPC port.
+type grpcEvents struct{ conns *connections }
+
+// TagConn makes a connection idle once it has finished its handshakes, and lets its calls find it.
+func (e grpcEvents) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
+	e.conns.mu.Lock()
+	defer e.conns.mu.Unlock()
+	c := e.conns.handshakes[endpoints{info.LocalAddr.String(), info.RemoteAddr.String()}]
+	if c == nil { // we have closed it
+		return ctx
+	}
+
+	e.conns.endHandshake(c)
+	e.conns.idle.add(c)
+	return context.WithValue(ctx, connectionKey{}, c)
+}
+
+// HandleConn forgets a connection that has ended.
+func (grpcEvents) HandleConn(ctx context.Context, event stats.ConnStats) {
+	if _, ok := event.(*stats.ConnEnd); ok {
+		updateConnection(ctx, (*connections).forget)
+	}
+}
+
+// TagRPC hides the connection from health and reflection streams, so that they don't count as calls. Even a leaked channel
+// keeps its health stream open.
+func (grpcEvents) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
+	if isAPIMethod(info.FullMethodName) || info.FullMethodName == healthv1.Health_Check_FullMethodName {
+		return ctx
+	}
+	return context.WithValue(ctx, connectionKey{}, nil)
+}
+
+// HandleRPC counts the calls of a connection.
+func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
+	switch event := event.(type) {
+	case *stats.Begin:
+		updateConnection(ctx, (*connections).beginCall)
+	case *stats.OutPayload:
+		keepOpenToSend(ctx, event.WireLength)
+	case *stats.End:
+		updateConnection(ctx, (*connections).endCall)
+	}
+}
+
+// noteGRPCRequest tells the connection of ctx about a request of the given size, in bytes. The stats handler doesn't see
+// requests, because the server reads them itself (receive.go).
+func noteGRPCRequest(ctx context.Context, size uint32) {
+	if size <= largeRequestBytes {
+		return
+	}
+	caller, ok := peer.FromContext(ctx)
+	if !ok {
+		return
+	}
+	if _, hasTLS := caller.AuthInfo.(credentials.TLSInfo); hasTLS {
+		updateConnection(ctx, (*connections).countTwice)
+	}
+}

@@ -1,0 +1,61 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+)
+
+// followHTTP is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
+// the response, or with HTTP/2, all responses.
+func (cs *connections) followHTTP(socket net.Conn, state http.ConnState) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	c := cs.open[withoutTLS(socket)]
+	if c == nil { // we have closed it
+		return
+	}
+
+	switch {
+	case state == http.StateActive && !c.active:
+		c.active = true
+		cs.beginCall(c)
+	case state == http.StateIdle && c.active:
+		c.active = false
+		cs.endCall(c)
+	case state == http.StateClosed || state == http.StateHijacked:
+		cs.forget(c)
+	}
+}
+
+// restContext is the ConnContext hook of the REST port. It lets a handler find the connection of its request.
+func (cs *connections) restContext(ctx context.Context, socket net.Conn) context.Context {
+	ctx = recordConnectTime(ctx, socket)
+
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if c := cs.open[withoutTLS(socket)]; c != nil {
+		return context.WithValue(ctx, connectionKey{}, c)
+	}
+	return ctx
+}
+
+// noteRESTCall tells the connection of r about the size of the request, and about the bytes of its response. HTTP/1.1
+// needs no help with a large response, because its client sends nothing while it reads.
+func noteRESTCall(r *http.Request, responseBytes int) {
+	mayBeLarge := r.ContentLength < 0 || r.ContentLength+int64(len(r.RequestURI)) > largeRequestBytes
+	if r.TLS != nil && mayBeLarge {
+		updateConnection(r.Context(), (*connections).countTwice)
+	}
+	if r.ProtoMajor == 2 {
+		keepOpenToSend(r.Context(), responseBytes)
+	}
+}
+
+func withoutTLS(socket net.Conn) net.Conn {
+	if secured, ok := socket.(*tls.Conn); ok {
+		return secured.NetConn()
+	}
+	return socket
+}

@@ -1,0 +1,333 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/stats"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
+)
+
+// The tests in this file check which connection gives way. They use fake sockets and simulated time.
+
+type fakeSocket struct {
+	net.Conn
+	remote *net.TCPAddr
+	closed bool
+	ctx    context.Context // the context of its gRPC calls
+}
+
+func (s *fakeSocket) LocalAddr() net.Addr  { return &net.TCPAddr{} }
+func (s *fakeSocket) RemoteAddr() net.Addr { return s.remote }
+
+func (s *fakeSocket) Close() error {
+	s.closed = true
+	return nil
+}
+
+// fakePorts plays the listeners and the servers. Its hosts are numbers: host 1 is 10.0.0.1.
+type fakePorts struct {
+	*connections
+	t       *testing.T
+	log     testenv.Buffer
+	sockets []*fakeSocket
+}
+
+func withFakePorts(t *testing.T, limit int, test func(*testing.T, *fakePorts)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		p := &fakePorts{t: t}
+		p.connections = newConnections(limit, slog.New(slog.NewTextHandler(&p.log, nil)))
+		test(t, p)
+	})
+}
+
+// dial offers a new socket, a millisecond after the previous event.
+func (p *fakePorts) dial(host byte, port portKind) (*fakeSocket, decision) {
+	time.Sleep(time.Millisecond)
+	s := &fakeSocket{remote: &net.TCPAddr{IP: net.IPv4(10, 0, 0, host), Port: len(p.sockets)}}
+	p.sockets = append(p.sockets, s)
+	return s, p.admit(s, port)
+}
+
+func (p *fakePorts) requireDecision(want decision, host byte, port portKind) *fakeSocket {
+	p.t.Helper()
+	s, got := p.dial(host, port)
+	require.Equal(p.t, want, got)
+	return s
+}
+
+// leakREST opens a REST connection and makes one call on it.
+func (p *fakePorts) leakREST(host byte) *fakeSocket {
+	p.t.Helper()
+	s := p.requireDecision(serveConnection, host, restPort)
+	p.callREST(s)
+	return s
+}
+
+func (p *fakePorts) callREST(s *fakeSocket) {
+	p.followHTTP(s, http.StateActive)
+	p.followHTTP(s, http.StateIdle)
+}
+
+// openChannel opens a gRPC connection and finishes its handshake.
+func (p *fakePorts) openChannel(host byte) *fakeSocket {
+	p.t.Helper()
+	s := p.requireDecision(serveConnection, host, grpcPort)
+	s.ctx = grpcEvents{conns: p.connections}.TagConn(p.t.Context(), &stats.ConnTagInfo{LocalAddr: s.LocalAddr(), RemoteAddr: s.remote})
+	return s
+}
+
+func (p *fakePorts) reportCall(s *fakeSocket, events ...stats.RPCStats) {
+	handler := grpcEvents{conns: p.connections}
+	ctx := handler.TagRPC(s.ctx, &stats.RPCTagInfo{FullMethodName: coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName})
+	for _, event := range events {
+		handler.HandleRPC(ctx, event)
+	}
+}
+
+func (p *fakePorts) requireClosed(want ...*fakeSocket) {
+	p.t.Helper()
+	var closed []*fakeSocket
+	for _, s := range p.sockets {
+		if s.closed {
+			closed = append(closed, s)
+		}
+	}
+	require.ElementsMatch(p.t, want, closed)
+}
+
+func TestTheHostWithTheMostIdleConnectionsLosesItsLongestIdleOne(t *testing.T) {
+	withFakePorts(t, 12, func(t *testing.T, p *fakePorts) {
+		of := map[byte][]*fakeSocket{}
+		for _, host := range []byte{1, 2, 3, 4, 5, 6, 6, 7, 7, 7, 7, 6} {
+			of[host] = append(of[host], p.leakREST(host))
+		}
+		p.callREST(of[7][0])
+		time.Sleep(time.Hour)
+		p.requireClosed()
+		require.Empty(t, p.log.String())
+
+		p.requireDecision(serveConnection, 1, grpcPort)
+		p.requireClosed(of[7][1])
+		require.Contains(t, p.log.String(), "host=10.0.0.7 limit=12")
+
+		// Hosts 6 and 7 now have three each, so the older connection goes first.
+		p.requireDecision(serveConnection, 1, adminPort)
+		p.requireClosed(of[7][1], of[6][0])
+		require.Equal(t, 1, strings.Count(p.log.String(), "level=WARN"))
+
+		time.Sleep(time.Minute)
+		p.requireDecision(serveConnection, 1, restPort)
+		p.requireClosed(of[7][1], of[6][0], of[7][2])
+		require.Equal(t, 2, strings.Count(p.log.String(), "level=WARN"))
+	})
+}
+
+func TestAFastLeakWaitsInsteadOfClosingAnotherHostsConnection(t *testing.T) {
+	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
+		p.leakREST(1)
+		time.Sleep(time.Hour)
+		first := p.leakREST(2)
+		p.leakREST(2)
+		p.requireDecision(delayConnection, 2, restPort)
+		p.requireClosed()
+
+		time.Sleep(minIdleTime)
+		p.leakREST(2)
+		p.requireClosed(first)
+	})
+}
+
+func TestAHostThatKeepsUsingAllItsConnectionsDoesNotDelayOthers(t *testing.T) {
+	withFakePorts(t, 6, func(_ *testing.T, p *fakePorts) {
+		proxy := []*fakeSocket{p.leakREST(1), p.leakREST(1), p.leakREST(1)}
+		p.leakREST(2)
+		spare := p.leakREST(3)
+		p.leakREST(3)
+		time.Sleep(time.Hour)
+		for _, s := range proxy {
+			p.callREST(s)
+		}
+
+		p.leakREST(4)
+		p.requireClosed(spare)
+	})
+}
+
+func TestOnlyProbesGetInWhileAllConnectionsHaveCalls(t *testing.T) {
+	withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
+		p.followHTTP(p.leakREST(1), http.StateActive)
+		channel := p.openChannel(1)
+		p.reportCall(channel, &stats.Begin{}, &stats.Begin{}, &stats.End{})
+		time.Sleep(time.Hour)
+
+		p.requireDecision(delayConnection, 2, restPort)
+		p.requireDecision(delayConnection, 2, grpcPort)
+		require.Contains(t, p.log.String(), "all connections are in use")
+		for range probeConnections {
+			p.followHTTP(p.requireDecision(serveConnection, 2, adminPort), http.StateActive)
+		}
+		p.requireDecision(delayConnection, 2, adminPort)
+		p.requireClosed()
+
+		p.reportCall(channel, &stats.End{})
+		time.Sleep(minIdleTime)
+		p.leakREST(2)
+		p.requireClosed(channel)
+	})
+}
+
+func TestANewConnectionIsNotClosedBeforeAnOlderIdleOne(t *testing.T) {
+	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
+		older := p.leakREST(1)
+		silent := p.requireDecision(serveConnection, 2, restPort)
+		p.requireDecision(serveConnection, 2, grpcPort)
+		time.Sleep(minIdleTime)
+		p.leakREST(2)
+		p.requireClosed(older)
+
+		// Now the silent connections are the oldest and the most, but they still have time for their first call.
+		time.Sleep(minIdleTime)
+		p.requireDecision(delayConnection, 2, restPort)
+		time.Sleep(firstCallTime)
+		p.requireDecision(serveConnection, 2, grpcPort)
+		p.requireClosed(older, silent)
+	})
+}
+
+func TestSilentConnectionsGiveWayAndGetNobodyRefused(t *testing.T) {
+	withFakePorts(t, 2, func(_ *testing.T, p *fakePorts) {
+		first := p.requireDecision(serveConnection, 1, grpcPort)
+		p.requireDecision(serveConnection, 1, grpcPort)
+		time.Sleep(firstCallTime)
+		p.openChannel(1)
+		p.requireClosed(first)
+	})
+}
+
+func TestASlowHandshakeSurvivesALeak(t *testing.T) {
+	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
+		p.requireDecision(serveConnection, 1, grpcPort)
+		leaked := p.leakREST(1)
+		p.leakREST(1)
+		time.Sleep(2 * firstCallTime)
+		p.leakREST(1)
+		p.requireClosed(leaked)
+	})
+}
+
+func TestUnusedChannelsGetOnlyTheirOwnHostsChannelsRefused(t *testing.T) {
+	withFakePorts(t, 6, func(_ *testing.T, p *fakePorts) {
+		var unused []*fakeSocket
+		for range 6 {
+			unused = append(unused, p.openChannel(1))
+		}
+		time.Sleep(firstCallTime)
+		p.requireDecision(refuseConnection, 1, grpcPort)
+		p.requireClosed()
+
+		p.leakREST(1)
+		p.requireDecision(serveConnection, 1, adminPort)
+		p.openChannel(2)
+		p.requireClosed(unused[:3]...)
+	})
+}
+
+func TestTwoHostsWithUnusedChannelsDoNotTakeTurns(t *testing.T) {
+	withFakePorts(t, 5, func(_ *testing.T, p *fakePorts) {
+		for _, host := range []byte{1, 1, 1, 2, 2} {
+			p.openChannel(host)
+		}
+		time.Sleep(firstCallTime)
+		p.requireDecision(refuseConnection, 1, grpcPort)
+		p.requireDecision(refuseConnection, 2, grpcPort)
+	})
+}
+
+func TestOneUnusedChannelDoesNotGetItsHostRefused(t *testing.T) {
+	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
+		unused := p.openChannel(1)
+		p.reportCall(p.openChannel(1), &stats.Begin{}, &stats.End{})
+		p.reportCall(p.openChannel(1), &stats.Begin{}, &stats.End{})
+		time.Sleep(firstCallTime)
+		p.openChannel(1)
+		p.requireClosed(unused)
+	})
+}
+
+func TestAChannelStaysOpenWhileItMayBeSendingALargeResponse(t *testing.T) {
+	withFakePorts(t, 1, func(_ *testing.T, p *fakePorts) {
+		channel := p.openChannel(1)
+		p.reportCall(channel, &stats.Begin{}, &stats.OutPayload{WireLength: 10 * slowReadRate}, &stats.End{})
+		time.Sleep(9 * time.Second)
+		p.requireDecision(delayConnection, 1, restPort)
+
+		time.Sleep(2 * time.Second)
+		p.leakREST(1)
+		p.requireClosed(channel)
+	})
+}
+
+func TestAConnectionThatCountsTwiceMakesTheNextOneReplaceTwo(t *testing.T) {
+	withFakePorts(t, 3, func(t *testing.T, p *fakePorts) {
+		leaked := []*fakeSocket{p.leakREST(1), p.leakREST(1), p.leakREST(1)}
+		p.countTwice(p.open[leaked[2]])
+		p.countTwice(p.open[leaked[2]])
+		time.Sleep(minIdleTime)
+		p.leakREST(1)
+		p.requireClosed(leaked[:2]...)
+
+		p.leakREST(1)
+		p.requireClosed(leaked...)
+		require.Equal(t, 2, p.count())
+	})
+}
+
+func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
+	for _, state := range []http.ConnState{http.StateClosed, http.StateHijacked} {
+		withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
+			p.followHTTP(p.leakREST(1), state)
+			p.followHTTP(p.requireDecision(serveConnection, 1, restPort), state)
+
+			require.Zero(t, p.count(), state)
+			require.Nil(t, p.idle.nextToClose())
+			require.Empty(t, p.idle.byHost)
+		})
+	}
+}
+
+// BenchmarkReplaceConnection measures accepting a connection at the limit, with one call on it.
+func BenchmarkReplaceConnection(b *testing.B) {
+	for _, hosts := range []int{1, 30_000} {
+		b.Run(fmt.Sprint(hosts, " hosts"), func(b *testing.B) {
+			cs := newConnections(30_000, slog.New(slog.DiscardHandler))
+			n := 0
+			leak := func() {
+				n++
+				host := n % hosts
+				s := &fakeSocket{remote: &net.TCPAddr{IP: net.IPv4(10, 0, byte(host>>8), byte(host))}}
+				cs.admit(s, restPort)
+				cs.followHTTP(s, http.StateActive)
+				cs.followHTTP(s, http.StateIdle)
+				cs.open[s].idleSince = cs.open[s].idleSince.Add(-minIdleTime)
+			}
+			for range cs.limit {
+				leak()
+			}
+			for b.Loop() {
+				leak()
+			}
+		})
+	}
+}

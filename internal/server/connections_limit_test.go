@@ -1,0 +1,40 @@
+package server
+
+import (
+	"math"
+	"runtime/debug"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/openfiles"
+)
+
+func TestConnectionLimitFollowsMemoryAndFileDescriptors(t *testing.T) {
+	const chart = 224 << 20
+	for _, c := range []struct {
+		memory, files int64
+		want          int
+	}{
+		{chart, 1 << 20, 3058},
+		{chart, 4096, 3058},
+		{chart, 2048, 1024},
+		{chart, 1024, 256},
+		{chart, 64, 16},
+		{chart, 16, 8},
+		{math.MaxInt64, 20_000, 15_000},
+		{math.MaxInt64, math.MaxInt32, 27_962},
+	} {
+		require.Equal(t, c.want, chooseConnectionLimit(c.memory, c.files), "%+v", c)
+	}
+}
+
+func TestConnectionLimitUsesAMemoryLimitThatWasSetAfterTheStart(t *testing.T) {
+	const memory = 1 << 30
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(memory))
+
+	s, err := New(DefaultConfig(), &fakeService{}, func() bool { return true }, nil)
+
+	require.NoError(t, err)
+	require.Equal(t, chooseConnectionLimit(memory, openfiles.Limit()), s.conns.limit)
+}

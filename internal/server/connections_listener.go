@@ -1,0 +1,61 @@
+package server
+
+import (
+	"context"
+	"net"
+	"time"
+)
+
+// admitInterval is how often a listener tries again to find room for a connection.
+const admitInterval = 10 * time.Millisecond
+
+// A limitedListener hands out only the connections that fit under the limit. While it waits for room, further callers wait
+// in the kernel's backlog, so that they don't lose their calls.
+type limitedListener struct {
+	net.Listener
+	conns *connections
+	port  portKind
+
+	closed     <-chan struct{}
+	markClosed context.CancelFunc
+}
+
+// listener returns l with the limit applied.
+func (cs *connections) listener(l net.Listener, port portKind) net.Listener {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &limitedListener{Listener: l, conns: cs, port: port, closed: ctx.Done(), markClosed: cancel}
+}
+
+// Accept implements [net.Listener].
+func (l *limitedListener) Accept() (net.Conn, error) {
+	for {
+		socket, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if l.waitForRoom(socket) {
+			return socket, nil
+		}
+		_ = socket.Close()
+	}
+}
+
+// waitForRoom reports whether socket was admitted. It gives up if the listener is closed.
+func (l *limitedListener) waitForRoom(socket net.Conn) bool {
+	for {
+		if result := l.conns.admit(socket, l.port); result != delayConnection {
+			return result == serveConnection
+		}
+		select {
+		case <-time.After(admitInterval):
+		case <-l.closed:
+			return false
+		}
+	}
+}
+
+// Close implements [net.Listener].
+func (l *limitedListener) Close() error {
+	l.markClosed()
+	return l.Listener.Close()
+}
