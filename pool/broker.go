@@ -37,6 +37,8 @@ type broker struct {
 	cancel   func()          // cancels b.base when the pool drops this address
 	node     atomic.Int32    // the node id, or -1 if it is not known
 
+	dropsFeatures bool // a proxy seems to drop ApiVersions v3; only [Cluster.readOffset] uses this field
+
 	// Under mu:
 	health           health
 	stall            stall
@@ -84,9 +86,6 @@ type broker struct {
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
-
-// hasOldMetadata reports whether the broker is cut off or stale, so that it may return outdated coordinators.
-func (b *broker) hasOldMetadata() bool { return b.cutOff || b.progress.stale }
 
 // version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }

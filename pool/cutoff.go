@@ -52,7 +52,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	}
 
 	from.cutOff = from.isOmittedFrom(from.peerList.list)
-	if from.hasOldMetadata() && unchanged { // a stale list must not make newer brokers look cut off
+	hasOldMetadata := from.cutOff || from.progress.stale
+	if hasOldMetadata && unchanged { // a stale list must not make newer brokers look cut off
 		c.publishCutOff()
 		return
 	}
@@ -99,9 +100,11 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 
 // publishCutOff updates the result of [Cluster.CutOff]. The caller holds c.mu.
 func (c *Cluster) publishCutOff() {
+	c.hasStaleBroker = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.progress.stale })
+
 	var addrs []string
 	for _, b := range c.brokers {
-		if b.hasOldMetadata() && c.keepsWarm(b) {
+		if b.cutOff && c.keepsWarm(b) || c.mayBeStale(b) {
 			addrs = append(addrs, b.addr)
 		}
 	}

@@ -245,7 +245,7 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	switch {
 	case b.health.avoid(now):
 		return rankAvoided
-	case b.hasOldMetadata():
+	case b.cutOff, c.mayBeStale(b):
 		return rankCutOff
 	case slices.Contains(want.Avoid, b.addr):
 		return rankCallerAvoids

@@ -15,7 +15,8 @@ import (
 //
 // The pool reads these offsets in rounds. A broker is behind if it has not reached the offset that another broker had
 // reported a round earlier, so a lag of a few seconds or a slow link doesn't count. Kafka documents only that the value
-// grows, and a proxy may cache or invent it. So being behind is not always enough, see [progress.note].
+// grows, and a proxy may invent it. So a broker that is behind becomes stale only if its own offset stands still, and it
+// stays stale until it has caught up.
 
 // offsetsInterval is the pause between two rounds. The pool needs up to two rounds to notice a stale broker. The pause is
 // a little shorter than two ping intervals, so that an idle broker gets this request instead of every second ping.
@@ -23,11 +24,15 @@ const offsetsInterval = 2*pingInterval - time.Second
 
 // progress is what the pool knows about the metadata that a broker has applied. [Cluster.mu] guards it.
 type progress struct {
-	offset     int64 // the latest applied offset, or 0 if the broker reports none
-	advances   bool  // the offset has grown, so it isn't just a constant that a proxy has cached
-	keptUp     bool  // the broker has reached a target, so it counts in the same way as the others
-	stale      bool
-	unreadable bool // a proxy seems to drop the ApiVersions version that has the offset
+	offset   int64 // the latest applied offset, or 0 if the broker reports none
+	advances bool  // the offset has grown, so it isn't just a constant that a proxy has cached
+	stale    bool
+}
+
+// mayBeStale reports whether b is stale, or is a bootstrap address that could lead to a stale broker, as the address of a
+// load balancer does. The caller holds c.mu.
+func (c *Cluster) mayBeStale(b *broker) bool {
+	return b.progress.stale || c.hasStaleBroker && c.isFallback(b)
 }
 
 // watchOffsets marks the stale brokers until the pool is closed.
@@ -42,8 +47,8 @@ func (c *Cluster) watchOffsets() {
 	}
 }
 
-// readOffsets returns the applied offsets of the brokers that respond. It leaves out the unhealthy brokers, because they
-// would delay the round, and the pool avoids them anyway.
+// readOffsets returns the applied offsets of the brokers that respond. It leaves out the brokers that seem to be hung,
+// because they would delay the round.
 func (c *Cluster) readOffsets() map[*broker]int64 {
 	offsets := map[*broker]int64{}
 	var reading sync.WaitGroup
@@ -51,8 +56,8 @@ func (c *Cluster) readOffsets() map[*broker]int64 {
 	c.mu.Lock()
 	now := c.clock.now()
 	for _, b := range c.brokers {
-		isWorking := b.open() > 0 && !b.health.unhealthy(now)
-		if !isWorking || !c.keepsWarm(b) || b.progress.unreadable {
+		isWorking := b.open() > 0 && b.activity.silence(now) < pingInterval
+		if !isWorking || !c.keepsWarm(b) {
 			continue
 		}
 		reading.Go(func() {
@@ -80,22 +85,23 @@ func (c *Cluster) readOffset(b *broker) (int64, error) {
 	}
 	defer lease.Release()
 
-	// With ZooKeeper, the same field counts something else. And until a connection is accepted, a response to ApiVersions
-	// would hide a missing login (see [Lease.mayPingWithoutList]).
 	v := lease.featuresVersion()
-	if v < withFeatures || lease.UsesZooKeeper() || !lease.conn.Accepted() {
+	hasOffset := v >= withFeatures && !lease.UsesZooKeeper() // with ZooKeeper, the same field counts something else
+	hasFallenBack := v > lease.conn.Versions().APIVersions
+	if !hasOffset || hasFallenBack && b.dropsFeatures {
 		return 0, nil
 	}
 
-	isUntried := v > lease.conn.Versions().APIVersions
+	// A response to ApiVersions alone would hide a missing login, see [Lease.mayPingWithoutList].
+	if !lease.conn.Accepted() {
+		if err := lease.ping(c.base); err != nil {
+			return 0, err
+		}
+	}
+
 	resp := new(kafkawire.APIVersionsResponse)
 	_, err = lease.exchangeOrReplace(c.base, oneRequest(c.connections.APIVersionsRequest(), resp, v))
-	if err != nil && isUntried {
-		// This version has failed during the negotiation too. Asking again would cost a connection in every round.
-		c.mu.Lock()
-		b.progress = progress{unreadable: true}
-		c.mu.Unlock()
-	}
+	b.dropsFeatures = err != nil && hasFallenBack // asking again would cost a connection in every round
 	return resp.FinalizedFeaturesEpoch, err
 }
 
@@ -137,17 +143,14 @@ func (p *progress) targetForOthers(latest int64) int64 {
 func (p *progress) note(latest, target int64) {
 	isBehind := latest < target
 	switch {
-	case latest == 0 || p.offset == 0 || latest < p.offset:
+	case p.offset == 0 || latest < p.offset:
 		// There is nothing to compare with. An offset goes back if the cluster was recreated, or if a proxy invents it.
 		*p = progress{}
 	case latest == p.offset:
 		p.stale = p.stale || isBehind // the broker stays stale even if no other broker responds anymore
 	default:
-		// An offset that grows, but has never kept up with the others, may be a proxy's own counter.
-		p.stale = isBehind && (p.stale || p.keptUp)
+		p.stale = p.stale && isBehind
 		p.advances = true
 	}
-
-	p.keptUp = p.keptUp || target > 0 && !isBehind
 	p.offset = latest
 }

@@ -1,6 +1,8 @@
 package pool
 
 import (
+	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -27,13 +29,14 @@ type kraftCluster struct {
 	stubs   []*kafkatest.Stub
 	began   time.Time
 	offsets atomic.Pointer[offsetFunc]
+	dropsV3 atomic.Bool // the brokers close the connection at ApiVersions v3, as some proxies do
 }
 
 type kraftOptions struct {
 	brokers   int // 3 if zero
 	zooKeeper bool
-	roundTrip time.Duration // of ApiVersions and Metadata
-	offsets   offsetFunc    // healthyOffsets if nil
+	roundTrip time.Duration
+	offsets   offsetFunc // healthyOffsets if nil
 	adjust    []func(*Config)
 }
 
@@ -54,6 +57,10 @@ func withKRaft(t *testing.T, o kraftOptions, test func(*testing.T, *kraftCluster
 			}
 			node := stub.Broker().NodeID
 			answer := func(r *kafkatest.Request) {
+				if r.Key == kafkawire.APIKeyAPIVersions && r.Version >= withFeatures && k.dropsV3.Load() {
+					r.Conn.Close()
+					return
+				}
 				resp := r.DefaultAnswer()
 				if versions, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 					versions.FinalizedFeaturesEpoch = (*k.offsets.Load())(node, k.current())
@@ -63,6 +70,7 @@ func withKRaft(t *testing.T, o kraftOptions, test func(*testing.T, *kraftCluster
 			}
 			stub.On(kafkawire.APIKeyAPIVersions, answer)
 			stub.On(kafkawire.APIKeyMetadata, answer)
+			stub.On(kafkawire.APIKeyFindCoordinator, answer)
 		}
 
 		k.Cluster = newCluster(t, network, kafkatest.Addrs(k.stubs[:3]...), o.adjust...)
@@ -108,6 +116,11 @@ func (k *kraftCluster) requireNeverStale(t *testing.T) {
 	require.Never(t, func() bool { return k.CutOff() != nil }, time.Minute, time.Second)
 }
 
+func (k *kraftCluster) requireAlwaysStale(t *testing.T, d time.Duration) {
+	t.Helper()
+	require.Never(t, func() bool { return !slices.Equal(k.CutOff(), []string{k.stubs[2].Addr()}) }, d, 500*time.Millisecond)
+}
+
 func TestStaleBrokerIsAvoidedUntilItCatchesUp(t *testing.T) {
 	for name, options := range map[string]kraftOptions{
 		"three brokers": {},
@@ -135,13 +148,22 @@ func TestStaleBrokerIsAvoidedUntilItCatchesUp(t *testing.T) {
 	}
 }
 
-func TestBrokerThatAppliesMetadataTooSlowlyIsStale(t *testing.T) {
+func TestStaleBrokerStaysStaleWhileItIsStillCatchingUp(t *testing.T) {
 	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
 		time.Sleep(time.Minute)
-		slowFrom := k.current()
-		k.report(onBroker3(func(current int64) int64 { return slowFrom + (current-slowFrom)/10 }))
-		time.Sleep(staleWithin)
-		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+		k.report(onBroker3(func(current int64) int64 { return current - 100 }))
+		k.requireAlwaysStale(t, time.Minute)
+	})
+}
+
+// Without discovery and SASL, nothing but ApiVersions is sent during a dial.
+func TestStaleBrokerStaysStaleWhenItsConnectionIsReplaced(t *testing.T) {
+	shortLifetime := func(cfg *Config) { cfg.MaxLifetime = 20 * time.Second }
+	withKRaft(t, kraftOptions{adjust: []func(*Config){withoutDiscovery, shortLifetime}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(2 * staleWithin)
+		k.requireAlwaysStale(t, 10*time.Minute)
 	})
 }
 
@@ -156,17 +178,19 @@ func TestStaleBrokerIsFoundIfTheControllerWritesNoIdleRecords(t *testing.T) {
 	})
 }
 
-func TestStaleBrokerIsFoundWhileAllItsConnectionsAreBusy(t *testing.T) {
+// On this link, a broker often seems to be silent, because a request has waited for longer than lateAfter.
+func TestStaleBrokerIsFoundWhileAllItsConnectionsAreBusyOnASlowLink(t *testing.T) {
 	oneConnection := func(cfg *Config) { cfg.MaxConnectionsPerBroker = 1 }
-	withKRaft(t, kraftOptions{adjust: []func(*Config){oneConnection}}, func(t *testing.T, k *kraftCluster) {
+	withKRaft(t, kraftOptions{roundTrip: 700 * time.Millisecond, adjust: []func(*Config){oneConnection}}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(offsetsInterval / 2)
 		k.stall()
 		end := time.Now().Add(staleWithin)
 		var callers sync.WaitGroup
-		for range 10 {
+		for range 4 {
 			callers.Go(func() {
 				for time.Now().Before(end) {
 					if lease, err := k.Acquire(t.Context(), 0); err == nil {
-						time.Sleep(50 * time.Millisecond)
+						_, _ = lookup(t.Context(), lease, "orders")
 						lease.Release()
 					}
 				}
@@ -190,6 +214,23 @@ func TestStaleBrokerIsTheLastChoiceAndStaysMarked(t *testing.T) {
 	})
 }
 
+// The bootstrap address could lead to any broker, and here it does lead to the stale one.
+func TestLoadBalancerCountsAsStaleWhileABrokerIs(t *testing.T) {
+	viaAlias := func(cfg *Config) {
+		cfg.AddressMap = map[string]string{alias: cfg.Bootstrap[2]}
+		cfg.Bootstrap = []string{alias}
+	}
+	withKRaft(t, kraftOptions{adjust: []func(*Config){viaAlias}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(staleWithin)
+		require.ElementsMatch(t, []string{alias, k.stubs[2].Addr()}, k.CutOff())
+
+		k.report(healthyOffsets)
+		time.Sleep(offsetsInterval)
+		require.Empty(t, k.CutOff())
+	})
+}
+
 // The stale broker still has the broker list from before broker 4 joined.
 func TestStaleBrokerDoesNotMakeANewBrokerLookCutOff(t *testing.T) {
 	withKRaft(t, kraftOptions{brokers: 4}, func(t *testing.T, k *kraftCluster) {
@@ -198,7 +239,7 @@ func TestStaleBrokerDoesNotMakeANewBrokerLookCutOff(t *testing.T) {
 		time.Sleep(staleWithin)
 		formCluster(k.stubs...)
 		k.stubs[2].SetBrokers(k.stubs[0].Broker(), k.stubs[1].Broker(), k.stubs[2].Broker())
-		require.Never(t, func() bool { return len(k.CutOff()) != 1 }, time.Minute, 100*time.Millisecond)
+		k.requireAlwaysStale(t, time.Minute)
 		require.Contains(t, k.choices(t), k.stubs[3].Addr())
 	})
 }
@@ -206,16 +247,20 @@ func TestStaleBrokerDoesNotMakeANewBrokerLookCutOff(t *testing.T) {
 func TestHealthyBrokersAreNeverStale(t *testing.T) {
 	stalled := onBroker3(func(int64) int64 { return 1 })
 	for name, options := range map[string]kraftOptions{
-		"three brokers":             {},
-		"150 brokers":               {brokers: 150},
-		"slow link":                 {roundTrip: 400 * time.Millisecond},
-		"a lag of eight seconds":    {offsets: onBroker3(func(current int64) int64 { return current - 16 })},
-		"one broker reports none":   {offsets: onBroker3(func(int64) int64 { return 0 })},
-		"a proxy caches offsets":    {offsets: func(node int32, _ int64) int64 { return 1000 * int64(node) }},
-		"each proxy has a counter":  {offsets: func(node int32, current int64) int64 { return 1000*int64(node) + current }},
-		"a proxy makes up one peak": {offsets: onBroker3(func(int64) int64 { return 1 << 40 })},
-		"ZooKeeper":                 {zooKeeper: true, offsets: stalled},
-		"ApiVersions v2":            {offsets: stalled, adjust: []func(*Config){func(cfg *Config) { cfg.MaxAPIVersions = 2 }}},
+		"three brokers":            {},
+		"150 brokers":              {brokers: 150},
+		"slow link":                {roundTrip: 400 * time.Millisecond},
+		"a lag of eight seconds":   {offsets: onBroker3(func(current int64) int64 { return current - 16 })},
+		"one broker reports none":  {offsets: onBroker3(func(int64) int64 { return 0 })},
+		"a proxy caches offsets":   {offsets: func(node int32, _ int64) int64 { return 1000 * int64(node) }},
+		"each proxy has a counter": {offsets: func(node int32, current int64) int64 { return 1000*int64(node) + current }},
+		"counters at other rates":  {offsets: func(node int32, current int64) int64 { return 1 + (current-1000)*int64(node*node) }},
+		"one offset jumps":         {offsets: onBroker3(func(current int64) int64 { return max(current, current/1040<<40) })},
+		"random offsets": {offsets: func(node int32, current int64) int64 {
+			return rand.New(rand.NewPCG(uint64(node), uint64(current))).Int64()
+		}},
+		"ZooKeeper":      {zooKeeper: true, offsets: stalled},
+		"ApiVersions v2": {offsets: stalled, adjust: []func(*Config){func(cfg *Config) { cfg.MaxAPIVersions = 2 }}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withKRaft(t, options, func(t *testing.T, k *kraftCluster) { k.requireNeverStale(t) })
@@ -274,23 +319,26 @@ func TestOffsetRequestDoesNotCountAsAWorkingLookup(t *testing.T) {
 }
 
 // The negotiation falls back to v0 behind such a proxy, so lookups work.
-func TestProxyThatDropsApiVersionsV3IsAskedForItsOffsetOnlyOnce(t *testing.T) {
-	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		var dropped atomic.Int32
-		stub.On(kafkawire.APIKeyAPIVersions, func(r *kafkatest.Request) {
-			if r.Version < withFeatures {
-				kafkatest.Default(r)
-				return
-			}
-			dropped.Add(1)
-			r.Conn.Close()
-		})
-		newCluster(t, network, kafkatest.Addrs(stub)).Start()
-		time.Sleep(staleWithin)
+func TestProxyThatDropsApiVersionsV3DoesNotCostAConnectionInEveryRound(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		k.dropsV3.Store(true)
+		time.Sleep(time.Minute)
 
-		before := dropped.Load()
+		accepted := k.stubs[2].Accepted()
+		time.Sleep(time.Minute)
+		require.Equal(t, accepted, k.stubs[2].Accepted())
+	})
+}
+
+func TestStaleBrokerIsFoundAfterAProxyHasStoppedDroppingApiVersionsV3(t *testing.T) {
+	shortLifetime := func(cfg *Config) { cfg.MaxLifetime = time.Minute }
+	withKRaft(t, kraftOptions{adjust: []func(*Config){shortLifetime}}, func(t *testing.T, k *kraftCluster) {
+		k.dropsV3.Store(true)
+		time.Sleep(time.Minute)
+		k.dropsV3.Store(false)
+		time.Sleep(15 * time.Minute) // the pool remembers the negotiated version for a while
+		k.stall()
 		time.Sleep(staleWithin)
-		require.Equal(t, before, dropped.Load())
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
 	})
 }

@@ -63,6 +63,7 @@ type Cluster struct {
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
 	replacedSilentAt int64 // when the pool last replaced a connection that got no responses, see alive.go
+	hasStaleBroker   bool  // [Cluster.publishCutOff] keeps this up to date, see stale.go
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
