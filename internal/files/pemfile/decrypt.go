@@ -26,6 +26,8 @@ const (
 var errCipher = errors.New("coordsvc does not support the key's cipher; convert the key with: " +
 	"openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -provider legacy -provider default -in OLD.pem -out NEW.pem")
 
+var errDamaged = errors.New("the encrypted key is damaged; copy or export it again")
+
 // Decrypt decrypts the first encrypted private key in a file's content, and returns only that key, encoded as PEM. If the
 // file has no encrypted key, Decrypt returns the content unchanged.
 func Decrypt(content []byte, password string) ([]byte, error) {
@@ -41,7 +43,8 @@ func Decrypt(content []byte, password string) ([]byte, error) {
 	} else {
 		der, err = decryptOld(content, password)
 	}
-	if errors.Is(err, errCipher) {
+	hasOtherCause := errors.Is(err, errCipher) || errors.Is(err, errDamaged) || errors.Is(err, errRounds)
+	if hasOtherCause {
 		return nil, fmt.Errorf("%s%w", blocks[i].errorPrefix(), err)
 	}
 	if err != nil {
@@ -59,19 +62,29 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 
 	switch header.Scheme.Algorithm.String() {
 	case schemePBES2:
-		key, _, err := pkcs8.ParsePrivateKey(der, []byte(password))
-		if err != nil && strings.HasPrefix(err.Error(), "pkcs8: unsupported") { // that package exports no errors
-			return nil, errCipher
-		}
-		if err != nil {
-			return nil, err
-		}
-		return x509.MarshalPKCS8PrivateKey(key)
+		return decryptPBES2(der, password)
 	case scheme3DES, scheme128BitRC2, scheme40BitRC2:
 		return keystore.DecryptKey(der, password)
 	default:
 		return nil, errCipher
 	}
+}
+
+func decryptPBES2(der []byte, password string) (_ []byte, err error) {
+	defer func() {
+		if recover() != nil { // package pkcs8 panics if the ciphertext or its IV has the wrong length
+			err = errDamaged
+		}
+	}()
+
+	key, _, err := pkcs8.ParsePrivateKey(der, []byte(password))
+	if err != nil && strings.HasPrefix(err.Error(), "pkcs8: unsupported") { // that package exports no errors
+		return nil, errCipher
+	}
+	if err != nil {
+		return nil, err
+	}
+	return x509.MarshalPKCS8PrivateKey(key)
 }
 
 // decryptOld decrypts a key with the encryption of RFC 1421, which old versions of OpenSSL write.

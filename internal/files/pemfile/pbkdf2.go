@@ -7,6 +7,7 @@ import (
 	"crypto/sha512"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"errors"
 	"hash"
 
 	"github.com/youmark/pkcs8"
@@ -18,6 +19,11 @@ func init() {
 	oidPBKDF2 := asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}
 	pkcs8.RegisterKDF(oidPBKDF2, func() pkcs8.KDFParameters { return new(pbkdf2Parameters) })
 }
+
+// maxRounds keeps a damaged key from using the CPU for hours. Key stores have the same limit.
+const maxRounds = 5_000_000
+
+var errRounds = errors.New("the key's password hash has more than 5,000,000 iterations; encrypt the key with fewer")
 
 // pbkdf2Parameters says how the password of a PBES2 key becomes the key of its cipher (RFC 8018, appendix A.2).
 type pbkdf2Parameters struct {
@@ -44,6 +50,9 @@ func (p *pbkdf2Parameters) DeriveKey(password []byte, size int) ([]byte, error) 
 	newHash := hashOfHMAC[p.HMAC.Algorithm.String()]
 	if newHash == nil {
 		return nil, errCipher
+	}
+	if p.Rounds > maxRounds {
+		return nil, errRounds
 	}
 	return pbkdf2.Key(newHash, string(password), p.Salt, p.Rounds, size)
 }
