@@ -86,17 +86,26 @@ func (grpcEvents) HandleConn(ctx context.Context, event stats.ConnStats) {
 	}
 }
 
-// TagRPC hides the connection from health and reflection streams, so that they don't count as calls. Even a leaked channel
-// keeps its health stream open.
+// notACallKey is the context key that marks a stream that doesn't count as a call.
+type notACallKey struct{}
+
+// TagRPC marks the health and reflection streams, because even a leaked channel keeps its health stream open.
 func (grpcEvents) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
 	if isAPIMethod(info.FullMethodName) || info.FullMethodName == healthv1.Health_Check_FullMethodName {
 		return ctx
 	}
-	return context.WithValue(ctx, connectionKey{}, nil)
+	return context.WithValue(ctx, notACallKey{}, true)
 }
 
 // HandleRPC counts the calls of a connection.
 func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
+	if header, ok := event.(*stats.InHeader); ok { // a large token is sent on health streams too
+		noteGRPCRequest(ctx, int64(header.WireLength))
+	}
+	if ctx.Value(notACallKey{}) != nil {
+		return
+	}
+
 	switch event := event.(type) {
 	case *stats.Begin:
 		updateConnection(ctx, (*connections).beginCall)
@@ -107,9 +116,9 @@ func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	}
 }
 
-// noteGRPCRequest tells the connection of ctx about a request of the given size, in bytes. The stats handler doesn't see
-// requests, because the server reads them itself (receive.go).
-func noteGRPCRequest(ctx context.Context, size uint32) {
+// noteGRPCRequest tells the connection of ctx about headers or a message of the given size, in bytes. The stats handler
+// doesn't see the messages of calls, because the server reads them itself (receive.go).
+func noteGRPCRequest(ctx context.Context, size int64) {
 	if size <= largeRequestBytes {
 		return
 	}

@@ -44,13 +44,16 @@ func (cs *connections) restContext(ctx context.Context, socket net.Conn) context
 // noteRESTCall tells the connection of r about the size of the request, and about the bytes of its response. HTTP/1.1
 // needs no help with a large response, because its client sends nothing while it reads.
 func noteRESTCall(r *http.Request, responseBytes int) {
-	mayBeLarge := r.ContentLength < 0 || r.ContentLength+int64(len(r.RequestURI)) > largeRequestBytes
-	if r.TLS != nil && mayBeLarge {
+	if r.TLS != nil && mayBeLarge(r) {
 		updateConnection(r.Context(), (*connections).countTwice)
 	}
 	if r.ProtoMajor == 2 {
 		keepOpenToSend(r.Context(), responseBytes)
 	}
+}
+
+func mayBeLarge(r *http.Request) bool {
+	return r.ContentLength < 0 || r.ContentLength+int64(headSize(r)) > largeRequestBytes
 }
 
 func withoutTLS(socket net.Conn) net.Conn {

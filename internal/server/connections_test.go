@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -220,6 +221,27 @@ func TestOnlyALargeRequestOverTLSMakesAConnectionCountTwice(t *testing.T) {
 		require.NoError(t, lookUp(strings.Repeat("a", largeRequestBytes+1)))
 		eventually(t, func() bool { return via.hasTLS == (s.count() == 2) })
 	})
+}
+
+func TestALargeTokenOverTLSMakesAConnectionCountTwice(t *testing.T) {
+	t.Parallel()
+	token := "Bearer " + strings.Repeat("X", largeRequestBytes) // HTTP/2 doesn't compress this letter
+	s := startLimited(t, &fakeService{}, 10, transport{hasTLS: true})
+
+	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", token)
+	_, err := healthv1.NewHealthClient(s.newChannel(t)).Watch(ctx, &healthv1.HealthCheckRequest{})
+	require.NoError(t, err)
+	eventually(t, func() bool { return s.count() == 2 })
+
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+s.HTTPAddr().String()+"/v1/coordinator?key=a", nil)
+	require.NoError(t, err)
+	req.Header.Set("Authorization", token)
+	rest := &http.Client{Transport: &http.Transport{TLSClientConfig: s.secure.Clone()}}
+	defer rest.CloseIdleConnections()
+	resp, err := rest.Do(req)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	eventually(t, func() bool { return s.count() == 4 })
 }
 
 func TestFailedHandshakesTakeNoConnectionsPlace(t *testing.T) {
