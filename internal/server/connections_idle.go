@@ -23,6 +23,8 @@ type idleConnections struct {
 	// byHost has the other connections, and ranking has the same queues as a heap.
 	byHost  map[string]*idleQueue
 	ranking hostRanking
+	// unusedChannels is the sum of that field over all queues.
+	unusedChannels int
 }
 
 // An idleQueue lists connections, starting with the one that has been idle longest.
@@ -68,6 +70,7 @@ func (idle *idleConnections) add(c *connection) {
 
 	if c.isUnusedChannel() {
 		q.unusedChannels++
+		idle.unusedChannels++
 	}
 }
 
@@ -85,6 +88,7 @@ func (idle *idleConnections) remove(c *connection) {
 
 	if c.isUnusedChannel() {
 		q.unusedChannels--
+		idle.unusedChannels--
 	}
 	if q.Len() == 0 {
 		heap.Remove(&idle.ranking, q.rank)
@@ -121,7 +125,7 @@ func (idle *idleConnections) nextToClose() *connection {
 // wouldTakeTurns reports whether replacing oldest with a gRPC connection from host would probably never end. With the
 // manual's service config, a leaked channel reconnects as soon as we close its connection, and so replaces the next one.
 // Such channels show as connections that never carry a call. A host with clearly fewer connections still gets its place.
-func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection) bool {
+func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection, limit int) bool {
 	q := oldest.queue
 	if q == &idle.silent || !oldest.isUnusedChannel() {
 		return false
@@ -131,8 +135,11 @@ func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection) boo
 	if own := idle.byHost[host]; own != nil {
 		withNew += own.Len()
 	}
-	isMostlyUnused := 2*q.unusedChannels > q.Len()
-	return isMostlyUnused && withNew >= q.Len()
+
+	// A single unused channel proves nothing, because each channel looks like that after it has reconnected.
+	hasLeak := q.unusedChannels > 1 && 2*q.unusedChannels > q.Len()
+	hasTooManyHosts := 2*idle.unusedChannels > limit
+	return (hasLeak || hasTooManyHosts) && withNew >= q.Len()
 }
 
 // mayBeClosed reports whether the idle connection c has had its time to make a call.

@@ -266,6 +266,22 @@ func TestOneUnusedChannelDoesNotGetItsHostRefused(t *testing.T) {
 	})
 }
 
+func TestAmongHostsWithOneChannelEachANewOneIsRefusedOnlyIfMostAreUnused(t *testing.T) {
+	const hosts = 4
+	for unused, want := range map[byte]decision{1: serveConnection, 3: refuseConnection} {
+		withFakePorts(t, hosts, func(_ *testing.T, p *fakePorts) {
+			for host := range byte(hosts) {
+				channel := p.openChannel(host)
+				if host >= unused {
+					p.reportCall(channel, &stats.Begin{}, &stats.End{})
+				}
+			}
+			time.Sleep(time.Minute)
+			p.requireDecision(want, hosts, grpcPort)
+		})
+	}
+}
+
 func TestAChannelStaysOpenWhileItMayBeSendingALargeResponse(t *testing.T) {
 	withFakePorts(t, 1, func(_ *testing.T, p *fakePorts) {
 		channel := p.openChannel(1)
