@@ -22,7 +22,7 @@ const (
 	// minConnections keeps the service usable under limits that are absurdly low.
 	minConnections = 8
 
-	connectionLimitAdvice = "raise the memory limit or the limit of open files (ulimit -n)"
+	connectionLimitAdvice = "raise the memory limit or the limit of open files (ulimit -Hn)"
 )
 
 // connectionLimit returns how many connections all ports together may have. It asks the runtime for the memory limit,
