@@ -181,24 +181,32 @@ func TestStaleBrokerIsFoundIfTheControllerWritesNoIdleRecords(t *testing.T) {
 // On this link, a broker often seems to be silent, because a request has waited for longer than lateAfter.
 func TestStaleBrokerIsFoundWhileAllItsConnectionsAreBusyOnASlowLink(t *testing.T) {
 	oneConnection := func(cfg *Config) { cfg.MaxConnectionsPerBroker = 1 }
-	withKRaft(t, kraftOptions{roundTrip: 700 * time.Millisecond, adjust: []func(*Config){oneConnection}}, func(t *testing.T, k *kraftCluster) {
-		time.Sleep(offsetsInterval / 2)
-		k.stall()
-		end := time.Now().Add(staleWithin)
-		var callers sync.WaitGroup
-		for range 4 {
-			callers.Go(func() {
-				for time.Now().Before(end) {
-					if lease, err := k.Acquire(t.Context(), 0); err == nil {
-						_, _ = lookup(t.Context(), lease, "orders")
-						lease.Release()
-					}
+	options := kraftOptions{roundTrip: 700 * time.Millisecond, adjust: []func(*Config){oneConnection}}
+	for delay := time.Duration(0); delay < options.roundTrip; delay += 50 * time.Millisecond {
+		withKRaft(t, options, func(t *testing.T, k *kraftCluster) {
+			time.Sleep(offsetsInterval/2 + delay)
+			k.stall()
+			k.keepBusy(t, staleWithin)
+			require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff(), delay)
+		})
+	}
+}
+
+// keepBusy sends lookups for d, from more callers than there are brokers.
+func (k *kraftCluster) keepBusy(t *testing.T, d time.Duration) {
+	end := time.Now().Add(d)
+	var callers sync.WaitGroup
+	for range len(k.stubs) + 1 {
+		callers.Go(func() {
+			for time.Now().Before(end) {
+				if lease, err := k.Acquire(t.Context(), 0); err == nil {
+					_, _ = lookup(t.Context(), lease, "orders")
+					lease.Release()
 				}
-			})
-		}
-		callers.Wait()
-		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
-	})
+			}
+		})
+	}
+	callers.Wait()
 }
 
 func TestStaleBrokerIsTheLastChoiceAndStaysMarked(t *testing.T) {
