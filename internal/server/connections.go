@@ -103,7 +103,7 @@ func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connecti
 
 	cs.logRate.Warn(cs.logger, "too many connections, so coordsvc closes idle ones; check whether this host leaks them, or "+connectionLimitAdvice,
 		"host", oldest.host, "limit", cs.limit)
-	if c.port == grpcPort && cs.idle.wouldTakeTurns(c.host, oldest, cs.limit) {
+	if c.port == grpcPort && cs.idle.wouldTakeTurns(c.host, oldest, len(cs.open)) {
 		return refuseConnection, nil
 	}
 	cs.forget(oldest)

@@ -125,7 +125,7 @@ func (idle *idleConnections) nextToClose() *connection {
 // wouldTakeTurns reports whether replacing oldest with a gRPC connection from host would probably never end. With the
 // manual's service config, a leaked channel reconnects as soon as we close its connection, and so replaces the next one.
 // Such channels show as connections that never carry a call. A host with clearly fewer connections still gets its place.
-func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection, limit int) bool {
+func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection, allConnections int) bool {
 	q := oldest.queue
 	if q == &idle.silent || !oldest.isUnusedChannel() {
 		return false
@@ -138,7 +138,7 @@ func (idle *idleConnections) wouldTakeTurns(host string, oldest *connection, lim
 
 	// A single unused channel proves nothing, because each channel looks like that after it has reconnected.
 	hasLeak := q.unusedChannels > 1 && 2*q.unusedChannels > q.Len()
-	hasTooManyHosts := 2*idle.unusedChannels > limit
+	hasTooManyHosts := 2*idle.unusedChannels > allConnections
 	return (hasLeak || hasTooManyHosts) && withNew >= q.Len()
 }
 

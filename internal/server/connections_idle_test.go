@@ -269,9 +269,10 @@ func TestOneUnusedChannelDoesNotGetItsHostRefused(t *testing.T) {
 func TestAmongHostsWithOneChannelEachANewOneIsRefusedOnlyIfMostAreUnused(t *testing.T) {
 	const hosts = 4
 	for unused, want := range map[byte]decision{1: serveConnection, 3: refuseConnection} {
-		withFakePorts(t, hosts, func(_ *testing.T, p *fakePorts) {
+		withFakePorts(t, 2*hosts, func(_ *testing.T, p *fakePorts) {
 			for host := range byte(hosts) {
 				channel := p.openChannel(host)
+				p.countTwice(p.open[channel]) // so that the limit differs from the number of connections
 				if host >= unused {
 					p.reportCall(channel, &stats.Begin{}, &stats.End{})
 				}
