@@ -2,12 +2,24 @@
 //
 // To look up keys in your own program, put a [Finder] on a pool of connections:
 //
+//	config := pool.DefaultConfig()
+//	config.Bootstrap = []string{"kafka-1.example:9092", "kafka-2.example:9092"}
+//	cluster, err := pool.NewCluster(config)
+//	if err != nil {
+//		return err
+//	}
+//	cluster.Start()
+//	defer cluster.Close(context.Background())
+//
 //	finder := service.NewFinder(cluster, service.FinderConfig{})
-//	defer finder.Close(ctx)
+//	defer finder.Close(context.Background())
+//
+//	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+//	defer cancel()
 //	results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"orders", "billing"})
 //
-// Create the cluster argument with [pool.NewCluster]. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying
-// while Kafka is down.
+// Without [pool.DefaultConfig] and [pool.Cluster.Start], the pool discovers no brokers, so lookups fail when the bootstrap
+// brokers stop. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is down.
 //
 // Each [Result] has a coordinator or an error. To serve the gRPC API, create a [Clusters], and add one
 // [CoordinatorService] to it for each Kafka cluster. Then register the Clusters value with your gRPC server.
