@@ -19,7 +19,7 @@ type configCmd struct {
 	settingsFlags
 	targetFlags
 
-	Terminal bool   `help:"Show the settings that lookup and the other commands use instead of those of serve, including your personal settings file, the service URL and the current cluster."`
+	Terminal bool   `help:"Show the settings that lookup and the other commands use instead of those of serve, including your personal settings file, the service URL and the selected cluster."`
 	Output   string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. You can save the YAML as a settings file. Default: table."`
 }
 

@@ -66,7 +66,7 @@ func manPage(app *kong.Application) string {
 	m.item(config.ConfigEnv)
 	m.text("Settings file, if there is no --config.")
 	m.item("COORDSVC_SERVER, COORDSVC_TOKEN, COORDSVC_CLUSTER")
-	m.text("The service that commands connect to, its token, and the current cluster.")
+	m.text("The service that commands connect to, its token, and the Kafka cluster to use.")
 	m.item("GOMEMLIMIT")
 	m.text("Heap limit. In a container, the default is 90% of the container's memory, but leaves at least 32 MiB.")
 
