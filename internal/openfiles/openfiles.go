@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Advice says what to do about a [Shortage].
-const Advice = "raise the limit of open files (ulimit -n), or lower pool.max-connections-per-broker"
+// Advice says what to do about a [Shortage]. It names the hard limit, because Go raises the soft limit at startup.
+const Advice = "raise the limit of open files (ulimit -Hn), or lower pool.max-connections-per-broker"
 
 var (
 	errProcess = &shortageError{"coordsvc itself has too many open files", syscall.EMFILE}

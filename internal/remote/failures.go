@@ -96,7 +96,7 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case shortage != nil:
-		return temporaryFailure("cannot reach the service at %s%s: %s; raise the limit of open files (ulimit -n)", c.base, c.route, shortage)
+		return temporaryFailure("cannot reach the service at %s%s: %s; raise the limit of open files (ulimit -Hn)", c.base, c.route, shortage)
 	case unresolved != nil:
 		return temporaryFailure("cannot reach the service at %s%s: %s; %s", c.base, c.route, unresolved, dns.Advice)
 	case proxy != nil && proxy.Lasting:
