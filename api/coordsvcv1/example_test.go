@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	_ "google.golang.org/grpc/health" // for healthCheckConfig
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
@@ -43,6 +44,7 @@ func ExampleNewCoordinatorServiceClient() {
 	response, err := client.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
 		KeyType: coordsvcv1.KeyType_GROUP,
 		Keys:    []string{"orders", "billing"},
+		Timeout: durationpb.New(3 * time.Second), // leaves time for the response, and for a retry
 	})
 	if err != nil {
 		log.Panic(err)

@@ -249,7 +249,8 @@ lookup:
   # Maximum number of requests in flight on one connection to a broker older than Kafka 3.0.
   #pipeline-window: 32
 
-  # Timeout of a call that does not set one.
+  # Timeout of a call that has neither a timeout nor a gRPC deadline. A call with only a deadline
+  # waits until shortly before it, up to lookup.max-timeout.
   #default-timeout: 5s
 
   # Maximum timeout of a call. If a call asks for more, coordsvc uses this value.
