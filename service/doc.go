@@ -18,8 +18,8 @@
 //	defer cancel()
 //	results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"orders", "billing"})
 //
-// Without [pool.DefaultConfig] and [pool.Cluster.Start], the pool discovers no brokers, so lookups fail when the bootstrap
-// brokers stop. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is down.
+// If you leave out [pool.DefaultConfig] or [pool.Cluster.Start], the pool discovers no brokers, so lookups fail when the
+// bootstrap brokers stop. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is down.
 //
 // Each [Result] has a coordinator or an error. To serve the gRPC API, create a [Clusters], and add one
 // [CoordinatorService] to it for each Kafka cluster. Then register the Clusters value with your gRPC server.
