@@ -330,7 +330,9 @@ func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, bac
 // watchConnections checks ten times per second that no broker has more than maxConnections connections from the service.
 func (l *lossTest) watchConnections(ctx context.Context) {
 	for ctx.Err() == nil {
-		if list, err := l.client.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{}); err == nil {
+		// The health needs DescribeQuorum, which gets no response while the active controller is paused. Each poll would then
+		// cost a connection, and countDials would count those against the lookups.
+		if list, err := l.client.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{OmitHealth: true}); err == nil {
 			for _, b := range list.GetBrokers() {
 				if b.GetConnections().GetOpen() > maxConnections {
 					l.witnesses.failures.add("%d connections to broker %d", b.GetConnections().GetOpen(), b.GetNodeId())
