@@ -33,8 +33,8 @@ const (
 // connections limits the open connections of all ports together, so that a caller that leaks connections can't use up the
 // memory or the file descriptors. At the limit, each new connection replaces an idle one. It is safe for concurrent use.
 //
-// The connections are not wrapped, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn. Instead, the servers
-// report what happens to them (connections_http.go and connections_grpc.go).
+// The servers report what happens to the connections (connections_http.go and connections_grpc.go). A wrapper can't do
+// that, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
 type connections struct {
 	limit   int
 	logger  *slog.Logger

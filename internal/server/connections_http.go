@@ -12,7 +12,7 @@ import (
 func (cs *connections) followHTTP(socket net.Conn, state http.ConnState) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	c := cs.open[withoutTLS(socket)]
+	c := cs.open[unwrap(socket)]
 	if c == nil { // we have closed it
 		return
 	}
@@ -35,7 +35,7 @@ func (cs *connections) restContext(ctx context.Context, socket net.Conn) context
 
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	if c := cs.open[withoutTLS(socket)]; c != nil {
+	if c := cs.open[unwrap(socket)]; c != nil {
 		return context.WithValue(ctx, connectionKey{}, c)
 	}
 	return ctx
@@ -56,9 +56,13 @@ func mayBeLarge(r *http.Request) bool {
 	return r.ContentLength < 0 || r.ContentLength+int64(headSize(r)) > largeRequestBytes
 }
 
-func withoutTLS(socket net.Conn) net.Conn {
+// unwrap returns the socket that the listener has admitted.
+func unwrap(socket net.Conn) net.Conn {
 	if secured, ok := socket.(*tls.Conn); ok {
-		return secured.NetConn()
+		socket = secured.NetConn()
+	}
+	if lingering, ok := socket.(*lingeringSocket); ok {
+		return lingering.TCPConn
 	}
 	return socket
 }

@@ -34,10 +34,18 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if l.waitForRoom(socket) {
-			return socket, nil
+			return l.wrap(socket), nil
 		}
 		_ = socket.Close()
 	}
+}
+
+// wrap returns the socket that the port's server gets. Only the REST port has request bodies to wait for.
+func (l *limitedListener) wrap(socket net.Conn) net.Conn {
+	if tcp, ok := socket.(*net.TCPConn); ok && l.port == restPort {
+		return &lingeringSocket{TCPConn: tcp, listener: l}
+	}
+	return socket
 }
 
 // waitForRoom reports whether socket was admitted. It gives up if the listener is closed.

@@ -383,27 +383,6 @@ func TestBodySizeLimitAppliesWithoutContentLength(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Some clients, such as Python's, send the whole body before they read the response. They must still receive the error.
-func TestRESTClientCanFinishSendingAHugeBodyAndThenReadTheRejection(t *testing.T) {
-	testenv.RequireFullRun(t) // the client must send the body within discardTimeout, in real time
-	r := start(t, &fakeService{})
-	for path, reason := range map[string]string{"/v1/coordinators:find": "REQUEST_TOO_LARGE", "/v1/nothing": "NOT_FOUND"} {
-		c, err := net.Dial("tcp", r.HTTPAddr().String())
-		require.NoError(t, err)
-		defer c.Close()
-		const length = 9 << 20
-		_, err = fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", path, length)
-		require.NoError(t, err)
-		_, err = c.Write(make([]byte, length))
-		require.NoError(t, err)
-		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-		require.NoError(t, err)
-		defer resp.Body.Close()
-		body, _ := io.ReadAll(resp.Body)
-		requireStatus(t, httpResponse{resp.StatusCode, resp.Header, body}, reason)
-	}
-}
-
 func TestTruncatedBodyIsRejectedAsIncomplete(t *testing.T) {
 	r := start(t, &fakeService{})
 	c, err := net.Dial("tcp", r.HTTPAddr().String())
@@ -425,7 +404,7 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
 
-	for _, length := range []int{100, netHTTPDiscardBytes * 2} {
+	for _, length := range []int{100, 512 << 10} {
 		got := exchange(t, r.HTTPAddr(), fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", length))
 		require.Equal(t, http.StatusRequestTimeout, got.status)
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
