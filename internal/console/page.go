@@ -67,7 +67,7 @@ func (p *page) serve() {
 	}
 
 	if p.r.Method == http.MethodPost {
-		if link := p.Self(); len(link) <= maxLinkBytes {
+		if link := p.Self(); len(link) <= maxRedirectBytes {
 			p.redirect(link)
 			return
 		}
@@ -180,12 +180,6 @@ func (p *page) render(half string, a *answer) {
 		_, _ = out.WriteString("<p>Internal error: this page is incomplete. See the coordsvc log for the cause.</p>")
 	}
 	_ = out.Flush() // an error means that the browser has gone
-}
-
-// redirect redirects the browser to link. Unlike http.Redirect, it leaves a relative link relative.
-func (p *page) redirect(link string) {
-	p.w.Header().Set("Location", link)
-	p.w.WriteHeader(http.StatusSeeOther)
 }
 
 // Timeout returns how long the page waits for Kafka, as text such as "5 seconds".
