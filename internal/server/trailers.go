@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// maxStatusBytes limits the size of a status in gRPC trailers. gRPC clients in Java and Python accept 8 KiB of trailers
-// by default. If they get more, they report an error of their own instead of our status.
-const maxStatusBytes = 4 << 10
+// maxStatusBytes limits the size of a status in gRPC trailers. By default, nginx allows 4 KiB for all headers of a response,
+// and gRPC clients in Java and Python allow 8 KiB. If they get more, they report an error of their own instead of our status.
+const maxStatusBytes = 4<<10 - 512
 
 // fitTrailers returns s if it fits into maxStatusBytes. Otherwise it returns a copy with shorter texts and fewer field
 // violations. In the copy, the status message takes at most three quarters of maxStatusBytes, which leaves room for the

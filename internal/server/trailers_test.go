@@ -21,6 +21,8 @@ func TestStatusesFitTrailers(t *testing.T) {
 	text := func(maxRunes int) string {
 		return strings.Repeat([]string{"x", "%", "ü", "語", "😀"}[random.IntN(5)], random.IntN(maxRunes))
 	}
+	otherHeaders := ":status: 200, content-type: application/grpc, grpc-status: 16, grpc-message:, grpc-status-details-bin:, " +
+		"grpc-retry-pushback-ms: 1000, x-request-id: " + strings.Repeat("X", maxRequestIDLength)
 	shortened := 0
 	for range 2000 {
 		maxRunes := 1 << (1 + random.IntN(14))
@@ -35,6 +37,7 @@ func TestStatusesFitTrailers(t *testing.T) {
 
 		after := fitTrailers(before)
 		require.LessOrEqual(t, sizeInTrailers(after), maxStatusBytes)
+		require.Less(t, sizeInTrailers(after)+len(otherHeaders), 4096, "nginx allows no more")
 		require.Equal(t, codes.InvalidArgument, after.Code())
 		require.Equal(t, "INVALID_ARGUMENT", errorInfoOf(after).GetReason())
 		require.Len(t, after.Details(), 3)
