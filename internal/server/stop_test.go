@@ -231,10 +231,23 @@ func TestHealthWatchStreamsAreLimitedPerConnection(t *testing.T) {
 		require.NoError(t, watch(ctx))
 	}
 	err := watch(ctx)
-	require.Equal(t, codes.ResourceExhausted, status.Code(err))
+	require.Equal(t, codes.Unimplemented, status.Code(err), "any other code would keep the client from making calls")
 	require.Equal(t, "TOO_MANY_STREAMS", reasonOf(err))
 	_, err = health.Check(t.Context(), &healthv1.HealthCheckRequest{})
 	require.NoError(t, err, "a unary Check must not count as a stream")
+
+	reflect := func() error {
+		stream, err := reflectionv1.NewServerReflectionClient(r.conn).ServerReflectionInfo(ctx)
+		require.NoError(t, err)
+		_ = stream.Send(&reflectionv1.ServerReflectionRequest{MessageRequest: &reflectionv1.ServerReflectionRequest_ListServices{}})
+		_, err = stream.Recv() // also reports why Send has failed
+		return err
+	}
+	for range streamsPerConnection {
+		require.NoError(t, reflect(), "health streams must leave room for reflection")
+	}
+	require.Equal(t, codes.ResourceExhausted, status.Code(reflect()))
+
 	end()
 	require.Eventually(t, func() bool { return watch(t.Context()) == nil }, time.Minute, 10*time.Millisecond, "closed streams must no longer count toward the limit")
 }
