@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -73,6 +74,30 @@ func TestHTTP2ConnectionsAreReplacedAtMaxAgeWithoutFailingCalls(t *testing.T) {
 		got, err := client.get(ctx, "/v1/brokers")
 		require.NoError(t, err)
 		require.Equal(t, 200, got.status)
+	}
+}
+
+func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		version int
+		header  string
+		age     time.Duration
+		ends    bool
+	}{
+		{"a direct client", 2, "Accept", 0, true},
+		{"a proxy with HTTP/1.1", 1, "X-Forwarded-Proto", 0, true},
+		{"Envoy", 2, "X-Forwarded-Proto", 0, false},
+		{"HAProxy", 2, "X-Forwarded-For", 0, false},
+		{"a proxy that follows RFC 7239", 2, "Forwarded", 0, false},
+		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, true},
+	} {
+		h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool)}
+		h.stopping.Store(true)
+		r := &http.Request{ProtoMajor: c.version, Header: http.Header{c.header: {"x"}}}
+		r = r.WithContext(context.WithValue(t.Context(), connectedKey{}, time.Now().Add(-c.age)))
+
+		require.Equal(t, c.ends, h.endsConnection(r), c.name)
 	}
 }
 

@@ -62,7 +62,7 @@ func (s *Server) serveREST(l net.Listener) error {
 // stop shuts the server down gracefully:
 //
 //  1. Report that we are not ready: /readyz returns 503, gRPC health NOT_SERVING, and REST
-//     responses close their connections. We still accept calls.
+//     responses close their connections (see restHandler.endsConnection). We still accept calls.
 //  2. Wait DrainDelay, so that load balancers and clients react.
 //  3. Drain gRPC and REST concurrently. We accept no new calls, and those in flight finish.
 //     End the health and reflection streams, which would otherwise stay open.

@@ -51,8 +51,8 @@ type Config struct {
 	// immediately get OVERLOADED.
 	MaxCallsInFlight int
 
-	// MaxConnectionAge is how long a client may use a connection. We then ask the client to
-	// reconnect, without losing a call.
+	// MaxConnectionAge is how long a client may use a connection. We then ask the client to reconnect. With REST over
+	// HTTP/2, net/http drops the calls that are on their way at that moment.
 	MaxConnectionAge time.Duration
 
 	// OnLimit is called when a call exceeds a configurable limit. It gets the name of that limit's setting, such as
