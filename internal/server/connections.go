@@ -36,15 +36,19 @@ const (
 // The servers report what happens to the connections (connections_http.go and connections_grpc.go). A wrapper can't do
 // that, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
 type connections struct {
-	limit   int
+	// limit applies to each host, and is where a leak stops. fleetLimit applies to all hosts together, and is never lower.
+	limit, fleetLimit int
+
 	logger  *slog.Logger
 	logRate lograte.Limiter
 
 	// mu guards the fields below, and the fields of each connection that change.
 	mu   sync.Mutex
 	open map[net.Conn]*connection
-	// large is how many of the open connections count twice (see largeRequestBytes).
-	large int
+	// extra is the sum of that field over the open connections.
+	extra int
+	// countByHost has each host's part of the result of count.
+	countByHost map[string]int
 	// handshakes has the gRPC connections that grpc-go has not reported yet.
 	handshakes map[endpoints]*connection
 	idle       idleConnections
@@ -52,11 +56,13 @@ type connections struct {
 
 func newConnections(limit int, logger *slog.Logger) *connections {
 	return &connections{
-		limit:      limit,
-		logger:     logger,
-		open:       map[net.Conn]*connection{},
-		handshakes: map[endpoints]*connection{},
-		idle:       idleConnections{byHost: map[string]*idleQueue{}},
+		limit:       limit,
+		fleetLimit:  limit,
+		logger:      logger,
+		open:        map[net.Conn]*connection{},
+		countByHost: map[string]int{},
+		handshakes:  map[endpoints]*connection{},
+		idle:        idleConnections{byHost: map[string]*idleQueue{}},
 	}
 }
 
@@ -82,44 +88,66 @@ func (cs *connections) admit(socket net.Conn, port portKind) decision {
 // makeRoom decides about the new connection c. It has forgotten the connections that it returns, and the caller must close
 // them. The caller holds cs.mu.
 func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connection) {
-	if cs.count() >= cs.limit {
+	if !cs.hasRoom(c.host) {
 		cs.forgetFailedHandshakes()
 	}
-	if cs.count() < cs.limit {
+	if cs.hasRoom(c.host) {
 		return serveConnection, nil
 	}
 
 	oldest := cs.idle.nextToClose()
 	if oldest == nil {
-		cs.logRate.Warn(cs.logger, "all connections are in use, so new callers must wait; "+connectionLimitAdvice, "limit", cs.limit)
+		cs.logRate.Warn(cs.logger, "all connections are in use, so new callers must wait; "+connectionLimitAdvice, "limit", cs.fleetLimit)
 	}
 	if oldest == nil || !oldest.mayBeClosed() {
-		hasRoomForProbe := len(cs.open) < cs.limit+probeConnections
+		hasRoomForProbe := len(cs.open) < cs.fleetLimit+probeConnections
 		if c.port == adminPort && hasRoomForProbe {
 			return serveConnection, nil
 		}
 		return delayConnection, nil
 	}
 
-	cs.logRate.Warn(cs.logger, "too many connections, so coordsvc closes idle ones; check whether this host leaks them, or "+connectionLimitAdvice,
-		"host", oldest.host, "limit", cs.limit)
 	if c.port == grpcPort && cs.idle.wouldTakeTurns(c.host, oldest, len(cs.open)) {
+		cs.warn("too many connections, so coordsvc refuses new gRPC channels, and their calls fail", oldest)
 		return refuseConnection, nil
 	}
-	cs.forget(oldest)
-	replaced = append(replaced, oldest)
+	cs.warn("too many connections, so coordsvc closes idle ones", oldest)
+	return serveConnection, cs.replace(oldest)
+}
 
-	// Probes and large requests can take the count beyond the limit. Closing a second connection brings it back.
-	next := cs.idle.nextToClose()
-	if cs.count() >= cs.limit && next != nil && next.mayBeClosed() {
-		cs.forget(next)
-		replaced = append(replaced, next)
+// replace forgets oldest, and returns it. Probes and large requests can take the count beyond the limit, so it adds further
+// idle connections until the count is back below the limit. The caller holds cs.mu.
+func (cs *connections) replace(oldest *connection) (replaced []*connection) {
+	for {
+		cs.forget(oldest)
+		replaced = append(replaced, oldest)
+
+		oldest = cs.idle.nextToClose()
+		if oldest == nil || !oldest.mayBeClosed() || cs.hasRoom(oldest.host) {
+			return replaced
+		}
 	}
-	return serveConnection, replaced
+}
+
+// hasRoom reports whether a new connection from host fits without replacing another one. The caller holds cs.mu.
+func (cs *connections) hasRoom(host string) bool {
+	return cs.countByHost[host] < cs.limit && cs.count() < cs.fleetLimit
+}
+
+// warn logs a problem at the limit. It names the host of oldest only if that host's idle connections take more than a
+// hundredth of the limit, because in a large fleet, no host is to blame. The caller holds cs.mu.
+func (cs *connections) warn(problem string, oldest *connection) {
+	idle := oldest.queue.Len()
+	if idle <= max(1, cs.limit/100) {
+		cs.logRate.Warn(cs.logger, problem+"; "+connectionLimitAdvice, "limit", cs.fleetLimit)
+		return
+	}
+	cs.logRate.Warn(cs.logger, problem+"; check whether this host leaks them, or "+connectionLimitAdvice,
+		"host", oldest.host, "limit", cs.limit, "idle", idle)
 }
 
 // count returns how much of the limit is in use. The caller holds cs.mu.
-func (cs *connections) count() int { return len(cs.open) + cs.large }
+func (cs *connections) count() int { return len(cs.open) + cs.extra }
 
 // isOpen reports whether c still counts against the limit. The caller holds cs.mu.
 func (cs *connections) isOpen(c *connection) bool { return cs.open[c.socket] == c }
@@ -130,6 +158,7 @@ func (cs *connections) add(c *connection) {
 		cs.expectHandshake(c)
 	}
 	cs.open[c.socket] = c
+	cs.countByHost[c.host]++
 	cs.idle.addSilent(c)
 }
 
@@ -140,9 +169,12 @@ func (cs *connections) forget(c *connection) {
 	}
 
 	delete(cs.open, c.socket)
-	if c.large {
-		cs.large--
+	cs.extra -= c.extra
+	cs.countByHost[c.host] -= 1 + c.extra
+	if cs.countByHost[c.host] == 0 {
+		delete(cs.countByHost, c.host)
 	}
+
 	cs.idle.remove(c)
 	if c.port == grpcPort {
 		cs.endHandshake(c)

@@ -22,7 +22,7 @@ type connection struct {
 	calls  int  // the calls in progress, and the responses that may still be on their way
 	active bool // net/http has a request in progress, which counts as one call
 	used   bool // a call has begun at some time
-	large  bool // the connection counts twice
+	extra  int  // how many further connections it counts as, because of its large buffers
 
 	// These fields belong to idleConnections.
 	queue     *idleQueue // nil while the connection is not idle
@@ -66,10 +66,22 @@ func (cs *connections) endCall(c *connection) {
 }
 
 // countTwice records that c has read a large request over TLS. The caller holds cs.mu.
-func (cs *connections) countTwice(c *connection) {
-	if !c.large && cs.isOpen(c) {
-		c.large = true
-		cs.large++
+func (cs *connections) countTwice(c *connection) { cs.countExtra(c, 1) }
+
+// countExtra raises c.extra to the given number. The caller holds cs.mu.
+func (cs *connections) countExtra(c *connection, extra int) {
+	if extra > c.extra && cs.isOpen(c) {
+		cs.extra += extra - c.extra
+		cs.countByHost[c.host] += extra - c.extra
+		c.extra = extra
+	}
+}
+
+// noteHTTP2Headers tells the connection of ctx about headers of the given size, in bytes, including the URL.
+func noteHTTP2Headers(ctx context.Context, size int) {
+	if size > largeRequestBytes {
+		extra := max(1, size/longHeaderBytes)
+		updateConnection(ctx, func(cs *connections, c *connection) { cs.countExtra(c, extra) })
 	}
 }
 

@@ -100,7 +100,7 @@ func (grpcEvents) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Co
 // HandleRPC counts the calls of a connection.
 func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	if header, ok := event.(*stats.InHeader); ok { // a large token is sent on health streams too
-		noteGRPCRequest(ctx, int64(header.WireLength))
+		noteHTTP2Headers(ctx, headersSize(header.Header))
 	}
 	if ctx.Value(notACallKey{}) != nil {
 		return
@@ -116,7 +116,7 @@ func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	}
 }
 
-// noteGRPCRequest tells the connection of ctx about headers or a message of the given size, in bytes. The stats handler
+// noteGRPCRequest tells the connection of ctx about a message of the given size, in bytes. The stats handler
 // doesn't see the messages of calls, because the server reads them itself (receive.go).
 func noteGRPCRequest(ctx context.Context, size int64) {
 	if size <= largeRequestBytes {

@@ -48,6 +48,7 @@ func noteRESTCall(r *http.Request, responseBytes int) {
 		updateConnection(r.Context(), (*connections).countTwice)
 	}
 	if r.ProtoMajor == 2 {
+		noteHTTP2Headers(r.Context(), headSize(r))
 		keepOpenToSend(r.Context(), responseBytes)
 	}
 }

@@ -134,6 +134,54 @@ func TestTheHostWithTheMostIdleConnectionsLosesItsLongestIdleOne(t *testing.T) {
 	})
 }
 
+func TestAFleetMayHaveMoreConnectionsThanOneHost(t *testing.T) {
+	for _, hosts := range []byte{2, 30} {
+		withFakePorts(t, 20, func(t *testing.T, p *fakePorts) {
+			p.fleetLimit = 30
+			for i := range byte(30) {
+				p.openChannel(i % hosts)
+			}
+			require.Empty(t, p.log.String())
+
+			time.Sleep(firstCallTime)
+			p.requireDecision(refuseConnection, 0, grpcPort)
+			p.requireClosed()
+			require.Contains(t, p.log.String(), "refuses new gRPC channels")
+			require.Equal(t, hosts == 2, strings.Contains(p.log.String(), "host="), "a host with one connection is no suspect")
+		})
+	}
+}
+
+func TestALeakStopsAtTheLimitOfOneHost(t *testing.T) {
+	withFakePorts(t, 3, func(t *testing.T, p *fakePorts) {
+		p.fleetLimit = 10
+		leaked := []*fakeSocket{p.leakREST(1), p.leakREST(1)}
+		p.countTwice(p.open[leaked[0]])
+		time.Sleep(minIdleTime)
+
+		p.leakREST(2)
+		p.requireClosed()
+		p.leakREST(1)
+		p.requireClosed(leaked[0])
+		require.Equal(t, map[string]int{"10.0.0.1": 2, "10.0.0.2": 1}, p.countByHost)
+	})
+}
+
+func TestABusyHostAtItsLimitReplacesOnlyOneConnectionOfOtherHosts(t *testing.T) {
+	withFakePorts(t, 2, func(_ *testing.T, p *fakePorts) {
+		p.fleetLimit = 10
+		first := p.leakREST(2)
+		p.leakREST(3)
+		for range 2 {
+			p.followHTTP(p.leakREST(1), http.StateActive)
+		}
+		time.Sleep(minIdleTime)
+
+		p.leakREST(1)
+		p.requireClosed(first)
+	})
+}
+
 func TestAFastLeakWaitsInsteadOfClosingAnotherHostsConnection(t *testing.T) {
 	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
 		p.leakREST(1)
@@ -311,6 +359,16 @@ func TestAConnectionThatCountsTwiceMakesTheNextOneReplaceTwo(t *testing.T) {
 	})
 }
 
+func TestANewConnectionReplacesAsManyAsTheLimitNeeds(t *testing.T) {
+	withFakePorts(t, 6, func(_ *testing.T, p *fakePorts) {
+		leaked := []*fakeSocket{p.leakREST(1), p.leakREST(1), p.leakREST(1), p.leakREST(1), p.leakREST(1)}
+		p.countExtra(p.open[leaked[4]], 3)
+		time.Sleep(minIdleTime)
+		p.leakREST(1)
+		p.requireClosed(leaked[:3]...)
+	})
+}
+
 func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 	for _, state := range []http.ConnState{http.StateClosed, http.StateHijacked} {
 		withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
@@ -320,6 +378,7 @@ func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 			require.Zero(t, p.count(), state)
 			require.Nil(t, p.idle.nextToClose())
 			require.Empty(t, p.idle.byHost)
+			require.Empty(t, p.countByHost)
 		})
 	}
 }

@@ -12,9 +12,16 @@ const (
 	// connection is a gRPC channel with TLS and a health stream. BenchmarkMemoryOfLeakedConnections reports the real peak.
 	memoryPerConnection = 75 << 10
 
-	// largeRequestBytes is the request size above which a connection with TLS counts twice. crypto/tls and HTTP/2 grow
-	// their buffers for such a request, and keep them until the connection closes.
+	// memoryPerFleetConnection takes its place for many hosts together, unless TLS is on. It leaves less memory for calls,
+	// which is better than refusing callers that have done nothing wrong, but too little beside a leak.
+	memoryPerFleetConnection = 50 << 10
+
+	// largeRequestBytes is the size of a request over TLS, or of HTTP/2 headers, above which a connection counts twice.
+	// crypto/tls and HTTP/2 grow their buffers for such a request, and keep them until the connection closes.
 	largeRequestBytes = 4 << 10
+
+	// longHeaderBytes is the size of a URL or of headers whose buffers take as much memory as another connection.
+	longHeaderBytes = 16 << 10
 
 	// reservedFiles is how many file descriptors callers normally leave for the pool and for everything else.
 	reservedFiles = 1024
@@ -25,17 +32,23 @@ const (
 	connectionLimitAdvice = "raise the memory limit or the limit of open files (ulimit -Hn)"
 )
 
-// connectionLimit returns how many connections all ports together may have. It asks the runtime for the memory limit,
-// because in a container, coordsvc sets that limit itself.
-func (c Config) connectionLimit() int {
+// connectionLimits returns how many connections one host may have, and how many all hosts together may have.
+// It asks the runtime for the memory limit, because in a container, coordsvc sets that limit itself.
+func (c Config) connectionLimits() (limit, fleetLimit int) {
 	if c.maxConnections != 0 {
-		return c.maxConnections
+		return c.maxConnections, c.maxConnections
 	}
-	return chooseConnectionLimit(debug.SetMemoryLimit(-1), openfiles.Limit())
+
+	memory := debug.SetMemoryLimit(-1)
+	limit = chooseConnectionLimit(memory, openfiles.Limit(), memoryPerConnection)
+	if c.TLS.Enabled {
+		return limit, limit
+	}
+	return limit, chooseConnectionLimit(memory, openfiles.Limit(), memoryPerFleetConnection)
 }
 
 // chooseConnectionLimit returns the limit on connections for a process that may use the given bytes and file descriptors.
-func chooseConnectionLimit(memory, files int64) int {
+func chooseConnectionLimit(memory, files, bytesEach int64) int {
 	if memory == math.MaxInt64 {
 		memory = 2 * defaultMemory // the limit from which chooseMemory would derive the same default
 	}
@@ -45,5 +58,5 @@ func chooseConnectionLimit(memory, files int64) int {
 	forCallers := max(files-reservedFiles, files/4)
 	forCallers = min(forCallers, files-files/4)
 
-	return int(max(minConnections, min(memory/memoryPerConnection, forCallers)))
+	return int(max(minConnections, min(memory/bytesEach, forCallers)))
 }

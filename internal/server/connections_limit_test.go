@@ -25,7 +25,7 @@ func TestConnectionLimitFollowsMemoryAndFileDescriptors(t *testing.T) {
 		{math.MaxInt64, 20_000, 15_000},
 		{math.MaxInt64, math.MaxInt32, 27_962},
 	} {
-		require.Equal(t, c.want, chooseConnectionLimit(c.memory, c.files), "%+v", c)
+		require.Equal(t, c.want, chooseConnectionLimit(c.memory, c.files, memoryPerConnection), "%+v", c)
 	}
 }
 
@@ -36,5 +36,15 @@ func TestConnectionLimitUsesAMemoryLimitThatWasSetAfterTheStart(t *testing.T) {
 	s, err := New(DefaultConfig(), &fakeService{}, func() bool { return true }, nil)
 
 	require.NoError(t, err)
-	require.Equal(t, chooseConnectionLimit(memory, openfiles.Limit()), s.conns.limit)
+	require.Equal(t, chooseConnectionLimit(memory, openfiles.Limit(), memoryPerConnection), s.conns.limit)
+}
+
+func TestOnlyAFleetWithoutTLSGetsTheHigherLimit(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1500 << 10))
+	for hasTLS, want := range map[bool]int{false: 30, true: 20} {
+		limit, fleetLimit := Config{TLS: TLS{Enabled: hasTLS}}.connectionLimits()
+
+		require.Equal(t, 20, limit)
+		require.Equal(t, want, fleetLimit)
+	}
 }

@@ -244,6 +244,43 @@ func TestALargeTokenOverTLSMakesAConnectionCountTwice(t *testing.T) {
 	eventually(t, func() bool { return s.count() == 4 })
 }
 
+func TestALongURLEndsAnHTTP1Connection(t *testing.T) {
+	t.Parallel()
+	s := startLimited(t, &fakeService{}, 10, transport{})
+	lookUp, _ := s.newCaller(t, transport{})
+	for range 2 {
+		require.NoError(t, lookUp(strings.Repeat("a", longHeaderBytes/2)))
+	}
+	require.EqualValues(t, 1, s.dials.Load())
+
+	require.NoError(t, lookUp(strings.Repeat("a", longHeaderBytes)))
+
+	eventually(t, func() bool { return s.count() == 0 })
+}
+
+// Closing an HTTP/2 connection would fail the calls of other clients that share it.
+func TestLongHeadersMakeAnHTTP2ConnectionCountSeveralTimes(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("X", 3*longHeaderBytes) // HTTP/2 doesn't compress this letter
+
+	rest := startLimited(t, &fakeService{}, 10, transport{hasTLS: true})
+	lookUp, _ := rest.newCaller(t, transport{hasTLS: true})
+	for range 2 {
+		require.NoError(t, lookUp(long))
+	}
+	require.EqualValues(t, 1, rest.dials.Load())
+	eventually(t, func() bool { return rest.count() == 4 })
+
+	plain := startLimited(t, &fakeService{}, 10, transport{})
+	channel := plain.newChannel(t)
+	ctx := metadata.AppendToOutgoingContext(t.Context(), "baggage", long)
+	_, err := healthv1.NewHealthClient(channel).Check(ctx, &healthv1.HealthCheckRequest{})
+	require.NoError(t, err)
+	require.Equal(t, 4, plain.count())
+	channel.Close()
+	eventually(t, func() bool { return plain.count() == 0 })
+}
+
 func TestFailedHandshakesTakeNoConnectionsPlace(t *testing.T) {
 	forEachTransport(t, func(t *testing.T, via transport) {
 		s := startLimited(t, &fakeService{}, 3, via)

@@ -217,7 +217,9 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	cfg.MaxMemory = cfg.Memory()
 	limits := newLimiter(cfg)
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
-	s.conns = newConnections(cfg.connectionLimit(), logger)
+	limit, fleetLimit := cfg.connectionLimits()
+	s.conns = newConnections(limit, logger)
+	s.conns.fleetLimit = fleetLimit
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())
 
 	// Every call passes these steps, outermost first.
@@ -307,7 +309,7 @@ func (s *Server) Listen() error {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
-	s.logger.Info("limit for the connections of all ports", "connections", s.conns.limit)
+	s.logger.Info("limit for the connections of all ports", "connections", s.conns.fleetLimit, "per_host", s.conns.limit)
 	s.warnInsecure()
 	return nil
 }
