@@ -27,4 +27,5 @@ jobs:
       - run: >-
           apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends jq zsh fish rpm
           man-db systemd python3-venv chromium openjdk-17-jdk-headless maven krb5-kdc krb5-admin-server krb5-user
+          nginx haproxy
       - run: HOME=/root make test-all
