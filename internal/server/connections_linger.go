@@ -1,13 +1,19 @@
 package server
 
 import (
+	"context"
+	"io"
 	"net"
 	"net/http"
 	"time"
 )
 
-// lingerSilence is how long a closing connection waits for more data from a client that hasn't closed its side.
-const lingerSilence = time.Second
+const (
+	// lingerSilence is how long a closing connection waits for more data from a client that hasn't closed its side.
+	lingerSilence = time.Second
+	// maxLingerBytes limits how much data a closing connection discards, because reading it costs CPU time.
+	maxLingerBytes = 64 << 20
+)
 
 // A lingeringSocket is a REST connection that lets the client finish sending before it closes (RFC 9112, section 9.6).
 //
@@ -19,26 +25,25 @@ type lingeringSocket struct {
 	listener *limitedListener
 }
 
-// Close implements [net.Conn]. It doesn't wait once the listener is closed, because a stopping server closes its
-// connections one after another.
+// Close implements [net.Conn].
 func (s *lingeringSocket) Close() error {
-	select {
-	case <-s.listener.closed:
-	default:
-		s.listener.conns.followHTTP(s, http.StateIdle) // so that a client that never closes its side can be replaced
-		_ = s.CloseWrite()
-		discardInput(s.TCPConn)
-	}
+	s.listener.conns.followHTTP(s, http.StateIdle) // so that a client that never closes its side can be replaced
+	_ = s.CloseWrite()
+	discardInput(s.listener.open, s.TCPConn)
 	return s.TCPConn.Close()
 }
 
 // discardInput reads until the client closes its side or falls silent, but no longer than any request may take to arrive.
-func discardInput(socket net.Conn) {
+// It also gives up once ctx is done, so that it doesn't delay a stopping server.
+func discardInput(ctx context.Context, socket net.Conn) {
+	ctx, cancel := context.WithTimeout(ctx, readBodyTimeout)
+	defer cancel()
+
+	input := io.LimitReader(socket, maxLingerBytes)
 	buffer := make([]byte, 4<<10)
-	began := time.Now()
-	for time.Since(began) < readBodyTimeout {
+	for ctx.Err() == nil {
 		_ = socket.SetReadDeadline(time.Now().Add(lingerSilence))
-		if _, err := socket.Read(buffer); err != nil {
+		if _, err := input.Read(buffer); err != nil {
 			return
 		}
 	}

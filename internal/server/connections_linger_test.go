@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -53,25 +54,30 @@ func TestRefusedClientCanFinishSendingAndThenReadTheResponse(t *testing.T) {
 }
 
 func TestClosingConnectionWaitsForASlowClientButNotForever(t *testing.T) {
-	const pause = lingerSilence / 2
+	const pause = 300 * time.Millisecond
 	for _, c := range []struct {
-		name   string
-		pieces int
-		closes bool
-		want   time.Duration
+		name         string
+		pieces, size int
+		closes       bool
+		stopsAfter   time.Duration
+		want         time.Duration
 	}{
-		{"the client closes", 10, true, 10 * pause},
-		{"the client falls silent", 10, false, 10*pause + lingerSilence},
-		{"the client never stops", 1000, false, readBodyTimeout},
+		{"the client closes", 10, 1, true, time.Hour, 10 * pause},
+		{"the client falls silent", 10, 1, false, time.Hour, 10*pause + lingerSilence},
+		{"the client never stops", 1000, 1, false, time.Hour, readBodyTimeout.Truncate(pause) + pause},
+		{"the client sends too much", 1000, maxLingerBytes / 16, false, time.Hour, 16 * pause},
+		{"the server stops", 1000, 1, false, pause + pause/2, 2 * pause},
+		{"the server has stopped", 1000, 1, false, 0, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ours, theirs := net.Pipe()
 			defer time.Sleep(pause) // lets the client see the end
 			defer ours.Close()
 			go func() {
+				piece := make([]byte, c.size)
 				for range c.pieces {
 					time.Sleep(pause)
-					if _, err := theirs.Write([]byte("more")); err != nil {
+					if _, err := theirs.Write(piece); err != nil {
 						return
 					}
 				}
@@ -79,9 +85,11 @@ func TestClosingConnectionWaitsForASlowClientButNotForever(t *testing.T) {
 					theirs.Close()
 				}
 			}()
+			ctx, cancel := context.WithTimeout(t.Context(), c.stopsAfter)
+			defer cancel()
 
 			began := time.Now()
-			discardInput(ours)
+			discardInput(ctx, ours)
 
 			require.Equal(t, c.want, time.Since(began), c.name)
 		})
@@ -116,26 +124,4 @@ func TestClosingConnectionGivesWayAtTheLimit(t *testing.T) {
 
 	<-closed
 	require.Contains(t, s.log.String(), "closes idle ones")
-}
-
-func TestConnectionClosesAtOnceAfterItsListener(t *testing.T) {
-	t.Parallel()
-	port, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	listener := newConnections(minConnections, nil).listener(port, restPort)
-	client, err := net.Dial("tcp", port.Addr().String())
-	require.NoError(t, err)
-	defer client.Close()
-	socket, err := listener.Accept()
-	require.NoError(t, err)
-	_, err = io.WriteString(client, "unread")
-	require.NoError(t, err)
-	_, err = socket.Read(make([]byte, 1))
-	require.NoError(t, err)
-
-	require.NoError(t, listener.Close())
-	require.NoError(t, socket.Close())
-
-	_, err = io.ReadAll(client)
-	require.Error(t, err, "the reset shows that Close hasn't waited for the client's data")
 }

@@ -16,14 +16,14 @@ type limitedListener struct {
 	conns *connections
 	port  portKind
 
-	closed     <-chan struct{}
+	open       context.Context // done once the listener is closed
 	markClosed context.CancelFunc
 }
 
 // listener returns l with the limit applied.
 func (cs *connections) listener(l net.Listener, port portKind) net.Listener {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &limitedListener{Listener: l, conns: cs, port: port, closed: ctx.Done(), markClosed: cancel}
+	return &limitedListener{Listener: l, conns: cs, port: port, open: ctx, markClosed: cancel}
 }
 
 // Accept implements [net.Listener].
@@ -56,7 +56,7 @@ func (l *limitedListener) waitForRoom(socket net.Conn) bool {
 		}
 		select {
 		case <-time.After(admitInterval):
-		case <-l.closed:
+		case <-l.open.Done():
 			return false
 		}
 	}
