@@ -33,10 +33,11 @@ const (
 // connections limits the open connections of all ports together, so that a caller that leaks connections can't use up the
 // memory or the file descriptors. At the limit, each new connection replaces an idle one. It is safe for concurrent use.
 //
-// The servers report what happens to the connections (connections_http.go and connections_grpc.go). A wrapper can't do
-// that, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
+// The servers report what happens to the connections (connections_http.go and connections_grpc.go). We can't wrap a gRPC
+// socket for that purpose, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
 type connections struct {
-	// limit applies to each host, and is where a leak stops. fleetLimit applies to all hosts together, and is never lower.
+	// limit is where a leak stops. It applies to the sum of the crowded hosts (see isCrowded). fleetLimit applies to all
+	// hosts, and is never lower.
 	limit, fleetLimit int
 
 	logger  *slog.Logger
@@ -45,10 +46,10 @@ type connections struct {
 	// mu guards the fields below, and the fields of each connection that change.
 	mu   sync.Mutex
 	open map[net.Conn]*connection
-	// extra is the sum of that field over the open connections.
-	extra int
-	// countByHost has each host's part of the result of count.
-	countByHost map[string]int
+	// A connection with large buffers counts several times. These fields have the resulting counts for all hosts, for the
+	// crowded hosts, and for each host.
+	total, crowded int
+	byHost         map[string]int
 	// handshakes has the gRPC connections that grpc-go has not reported yet.
 	handshakes map[endpoints]*connection
 	idle       idleConnections
@@ -56,13 +57,13 @@ type connections struct {
 
 func newConnections(limit int, logger *slog.Logger) *connections {
 	return &connections{
-		limit:       limit,
-		fleetLimit:  limit,
-		logger:      logger,
-		open:        map[net.Conn]*connection{},
-		countByHost: map[string]int{},
-		handshakes:  map[endpoints]*connection{},
-		idle:        idleConnections{byHost: map[string]*idleQueue{}},
+		limit:      limit,
+		fleetLimit: limit,
+		logger:     logger,
+		open:       map[net.Conn]*connection{},
+		byHost:     map[string]int{},
+		handshakes: map[endpoints]*connection{},
+		idle:       idleConnections{byHost: map[string]*idleQueue{}},
 	}
 }
 
@@ -97,7 +98,7 @@ func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connecti
 
 	oldest := cs.idle.nextToClose()
 	if oldest == nil {
-		cs.logRate.Warn(cs.logger, "all connections are in use, so new callers must wait; "+connectionLimitAdvice, "limit", cs.fleetLimit)
+		cs.warn("all connections are in use, so new callers must wait", nil)
 	}
 	if oldest == nil || !oldest.mayBeClosed() {
 		hasRoomForProbe := len(cs.open) < cs.fleetLimit+probeConnections
@@ -131,23 +132,41 @@ func (cs *connections) replace(oldest *connection) (replaced []*connection) {
 
 // hasRoom reports whether a new connection from host fits without replacing another one. The caller holds cs.mu.
 func (cs *connections) hasRoom(host string) bool {
-	return cs.countByHost[host] < cs.limit && cs.count() < cs.fleetLimit
+	mayLeak := cs.isCrowded(host) && cs.crowded >= cs.limit
+	return !mayLeak && cs.total < cs.fleetLimit
 }
 
-// warn logs a problem at the limit. It names the host of oldest only if that host's idle connections take more than a
-// hundredth of the limit, because in a large fleet, no host is to blame. The caller holds cs.mu.
-func (cs *connections) warn(problem string, oldest *connection) {
-	idle := oldest.queue.Len()
-	if idle <= max(1, cs.limit/100) {
-		cs.logRate.Warn(cs.logger, problem+"; "+connectionLimitAdvice, "limit", cs.fleetLimit)
-		return
+// isCrowded reports whether host has so many connections that it could be a replica of an application that leaks them. The
+// caller holds cs.mu.
+func (cs *connections) isCrowded(host string) bool { return cs.byHost[host] > cs.limit/10 }
+
+// count adds n, which may be negative, to the counts of connections. The caller holds cs.mu.
+func (cs *connections) count(host string, n int) {
+	if cs.isCrowded(host) {
+		cs.crowded -= cs.byHost[host]
 	}
-	cs.logRate.Warn(cs.logger, problem+"; check whether this host leaks them, or "+connectionLimitAdvice,
-		"host", oldest.host, "limit", cs.limit, "idle", idle)
+	cs.total += n
+	cs.byHost[host] += n
+	if cs.isCrowded(host) {
+		cs.crowded += cs.byHost[host]
+	}
+
+	if cs.byHost[host] == 0 {
+		delete(cs.byHost, host)
+	}
 }
 
-// count returns how much of the limit is in use. The caller holds cs.mu.
-func (cs *connections) count() int { return len(cs.open) + cs.extra }
+// warn logs a problem at the limit. It names the host of oldest, which may be nil, only if that host's idle connections take
+// more than a hundredth of the limit, because in a large fleet, no host is to blame. The caller holds cs.mu.
+func (cs *connections) warn(problem string, oldest *connection) {
+	advice := connectionLimitAdvice
+	details := []any{"limit", cs.limit, "fleet_limit", cs.fleetLimit}
+	if oldest != nil && oldest.queue.Len() > max(1, cs.limit/100) {
+		advice = "check whether this host leaks them, or " + advice
+		details = append([]any{"host", oldest.host}, details...)
+	}
+	cs.logRate.Warn(cs.logger, problem+"; "+advice, details...)
+}
 
 // isOpen reports whether c still counts against the limit. The caller holds cs.mu.
 func (cs *connections) isOpen(c *connection) bool { return cs.open[c.socket] == c }
@@ -158,7 +177,7 @@ func (cs *connections) add(c *connection) {
 		cs.expectHandshake(c)
 	}
 	cs.open[c.socket] = c
-	cs.countByHost[c.host]++
+	cs.count(c.host, 1)
 	cs.idle.addSilent(c)
 }
 
@@ -169,12 +188,7 @@ func (cs *connections) forget(c *connection) {
 	}
 
 	delete(cs.open, c.socket)
-	cs.extra -= c.extra
-	cs.countByHost[c.host] -= 1 + c.extra
-	if cs.countByHost[c.host] == 0 {
-		delete(cs.countByHost, c.host)
-	}
-
+	cs.count(c.host, -1-c.extra)
 	cs.idle.remove(c)
 	if c.port == grpcPort {
 		cs.endHandshake(c)

@@ -71,8 +71,7 @@ func (cs *connections) countTwice(c *connection) { cs.countExtra(c, 1) }
 // countExtra raises c.extra to the given number. The caller holds cs.mu.
 func (cs *connections) countExtra(c *connection, extra int) {
 	if extra > c.extra && cs.isOpen(c) {
-		cs.extra += extra - c.extra
-		cs.countByHost[c.host] += extra - c.extra
+		cs.count(c.host, extra-c.extra)
 		c.extra = extra
 	}
 }

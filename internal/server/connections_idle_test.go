@@ -134,45 +134,53 @@ func TestTheHostWithTheMostIdleConnectionsLosesItsLongestIdleOne(t *testing.T) {
 	})
 }
 
-func TestAFleetMayHaveMoreConnectionsThanOneHost(t *testing.T) {
-	for _, hosts := range []byte{2, 30} {
-		withFakePorts(t, 20, func(t *testing.T, p *fakePorts) {
-			p.fleetLimit = 30
-			for i := range byte(30) {
-				p.openChannel(i % hosts)
+func TestOnlyHostsWithFewConnectionsShareTheHigherLimit(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		hosts, want byte
+		isSuspect   bool
+	}{
+		{"Pods", 150, 150, false},
+		{"Pods behind the addresses of their nodes", 15, 150, true},
+		{"a leak", 1, 100, true},
+		{"a leak in five replicas", 5, 100, true},
+	} {
+		withFakePorts(t, 100, func(t *testing.T, p *fakePorts) {
+			p.fleetLimit = 150
+			for i := range c.want {
+				p.openChannel(i % c.hosts)
 			}
-			require.Empty(t, p.log.String())
+			require.Empty(t, p.log.String(), c.name)
 
 			time.Sleep(firstCallTime)
 			p.requireDecision(refuseConnection, 0, grpcPort)
 			p.requireClosed()
 			require.Contains(t, p.log.String(), "refuses new gRPC channels")
-			require.Equal(t, hosts == 2, strings.Contains(p.log.String(), "host="), "a host with one connection is no suspect")
+			require.Equal(t, c.isSuspect, strings.Contains(p.log.String(), "host="), c.name)
 		})
 	}
 }
 
-func TestALeakStopsAtTheLimitOfOneHost(t *testing.T) {
-	withFakePorts(t, 3, func(t *testing.T, p *fakePorts) {
-		p.fleetLimit = 10
-		leaked := []*fakeSocket{p.leakREST(1), p.leakREST(1)}
-		p.countTwice(p.open[leaked[0]])
+func TestALeakLeavesRoomForOtherHosts(t *testing.T) {
+	withFakePorts(t, 10, func(_ *testing.T, p *fakePorts) {
+		p.fleetLimit = 15
+		leaked := p.leakREST(1)
+		p.countExtra(p.open[leaked], 9)
 		time.Sleep(minIdleTime)
 
 		p.leakREST(2)
 		p.requireClosed()
 		p.leakREST(1)
-		p.requireClosed(leaked[0])
-		require.Equal(t, map[string]int{"10.0.0.1": 2, "10.0.0.2": 1}, p.countByHost)
+		p.requireClosed(leaked)
 	})
 }
 
-func TestABusyHostAtItsLimitReplacesOnlyOneConnectionOfOtherHosts(t *testing.T) {
-	withFakePorts(t, 2, func(_ *testing.T, p *fakePorts) {
-		p.fleetLimit = 10
+func TestABusyHostAtTheLimitReplacesOnlyOneConnectionOfOtherHosts(t *testing.T) {
+	withFakePorts(t, 10, func(_ *testing.T, p *fakePorts) {
+		p.fleetLimit = 15
 		first := p.leakREST(2)
 		p.leakREST(3)
-		for range 2 {
+		for range 10 {
 			p.followHTTP(p.leakREST(1), http.StateActive)
 		}
 		time.Sleep(minIdleTime)
@@ -355,7 +363,7 @@ func TestAConnectionThatCountsTwiceMakesTheNextOneReplaceTwo(t *testing.T) {
 
 		p.leakREST(1)
 		p.requireClosed(leaked...)
-		require.Equal(t, 2, p.count())
+		require.Equal(t, 2, p.total)
 	})
 }
 
@@ -375,10 +383,11 @@ func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 			p.followHTTP(p.leakREST(1), state)
 			p.followHTTP(p.requireDecision(serveConnection, 1, restPort), state)
 
-			require.Zero(t, p.count(), state)
+			require.Zero(t, p.total, state)
 			require.Nil(t, p.idle.nextToClose())
 			require.Empty(t, p.idle.byHost)
-			require.Empty(t, p.countByHost)
+			require.Empty(t, p.byHost)
+			require.Zero(t, p.crowded)
 		})
 	}
 }

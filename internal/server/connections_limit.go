@@ -12,8 +12,8 @@ const (
 	// connection is a gRPC channel with TLS and a health stream. BenchmarkMemoryOfLeakedConnections reports the real peak.
 	memoryPerConnection = 75 << 10
 
-	// memoryPerFleetConnection takes its place for many hosts together, unless TLS is on. It leaves less memory for calls,
-	// which is better than refusing callers that have done nothing wrong, but too little beside a leak.
+	// memoryPerFleetConnection is the same figure for a fleet of hosts that have few connections each, and don't use TLS. It
+	// leaves less memory for large calls, which is better than refusing callers that have done nothing wrong.
 	memoryPerFleetConnection = 50 << 10
 
 	// largeRequestBytes is the size of a request over TLS, or of HTTP/2 headers, above which a connection counts twice.
@@ -32,8 +32,8 @@ const (
 	connectionLimitAdvice = "raise the memory limit or the limit of open files (ulimit -Hn)"
 )
 
-// connectionLimits returns how many connections one host may have, and how many all hosts together may have.
-// It asks the runtime for the memory limit, because in a container, coordsvc sets that limit itself.
+// connectionLimits returns the two limits of [connections]. It asks the runtime for the memory limit, because in a
+// container, coordsvc sets that limit itself.
 func (c Config) connectionLimits() (limit, fleetLimit int) {
 	if c.maxConnections != 0 {
 		return c.maxConnections, c.maxConnections

@@ -74,7 +74,7 @@ func startLimited(t *testing.T, svc *fakeService, limit int, via transport) *lim
 func (s *limitedServer) count() int {
 	s.conns.mu.Lock()
 	defer s.conns.mu.Unlock()
-	return s.conns.count()
+	return s.conns.total
 }
 
 func (s *limitedServer) dial(ctx context.Context, address string) (net.Conn, error) {

@@ -88,7 +88,7 @@ func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
 		{"a direct client", 2, "Accept", 0, true},
 		{"a proxy with HTTP/1.1", 1, "X-Forwarded-Proto", 0, true},
 		{"Envoy", 2, "X-Forwarded-Proto", 0, false},
-		{"HAProxy", 2, "X-Forwarded-For", 0, false},
+		{"HAProxy with option forwardfor", 2, "X-Forwarded-For", 0, false},
 		{"a proxy that follows RFC 7239", 2, "Forwarded", 0, false},
 		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, true},
 	} {

@@ -309,7 +309,7 @@ func (s *Server) Listen() error {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
-	s.logger.Info("limit for the connections of all ports", "connections", s.conns.fleetLimit, "per_host", s.conns.limit)
+	s.logger.Info("limit for the connections of all ports", "connections", s.conns.limit, "fleet_limit", s.conns.fleetLimit)
 	s.warnInsecure()
 	return nil
 }

@@ -68,5 +68,5 @@ func (o *openStreams) refusal(group streamGroup) error {
 	if group.isHealthWatch {
 		code = codes.Unimplemented
 	}
-	return refuse(code, "TOO_MANY_STREAMS", "this connection already has %d open streams of this kind, which is the limit; close one first", o.max)
+	return refuse(code, "TOO_MANY_STREAMS", "this connection already has %d open streams of this kind, which is the limit", o.max)
 }
