@@ -108,6 +108,10 @@ func refusedCallerHarmsNobody(t *testing.T, s *proxiedService) {
 		require.ErrorContains(t, err, "status 401")
 		err = s.callGRPC(t.Context(), "expired", keys)
 		require.Equal(t, codes.Unauthenticated, status.Code(err), "%v", err)
+
+		// grpc-go repeats this name in its response, whose headers are then too large for nginx.
+		unknown := "/" + strings.Repeat("X", 5000)
+		require.Error(t, s.channel.Invoke(t.Context(), unknown, &coordsvcv1.ListBrokersRequest{}, &coordsvcv1.ListBrokersResponse{}))
 	}
 	s.awaitCalls(t)
 }
@@ -145,7 +149,7 @@ type proxiedService struct {
 
 	restURL    string
 	restClient *http.Client
-	grpcClient coordsvcv1.CoordinatorServiceClient
+	channel    *grpc.ClientConn
 }
 
 func serveBehind(t *testing.T, proxy proxyProgram, drainDelay string) *proxiedService {
@@ -176,7 +180,7 @@ func serveBehind(t *testing.T, proxy proxyProgram, drainDelay string) *proxiedSe
 		grpc.WithDefaultServiceConfig(serviceConfigForProxies(t)))
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
-	s.grpcClient = coordsvcv1.NewCoordinatorServiceClient(conn)
+	s.channel = conn
 	return s
 }
 
@@ -349,7 +353,7 @@ func (s *proxiedService) callREST(ctx context.Context, token, method, path strin
 
 func (s *proxiedService) callGRPC(ctx context.Context, token string, keys []string) error {
 	ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+token)
-	resp, err := s.grpcClient.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
+	resp, err := coordsvcv1.NewCoordinatorServiceClient(s.channel).FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
 	if err != nil {
 		return err
 	}
