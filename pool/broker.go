@@ -55,6 +55,7 @@ type broker struct {
 	agreesWith       *sharedList                // b.lastBrokerList, but comparable by pointer; nil if it lacks b.addr
 	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
+	reconnectAfter   int64                      // until then, b.cutOff stays set if b has connections, see [Cluster.setCutOff]
 	progress         progress                   // whether the broker keeps applying metadata, see stale.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
@@ -62,7 +63,7 @@ type broker struct {
 	yielding         []*conn // the connections held by low-priority callers (see [Yielding]), oldest first
 	dialing          int
 	slowDials        int   // dials that are taking so long that the pool also dials another broker
-	epoch            int64 // raised by [Cluster.reset]; connections of an older epoch are not reused
+	epoch            int64 // raised by [Cluster.retireConnections]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
 	pinging          bool
 	pingedAt         int64

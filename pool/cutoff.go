@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // This file detects brokers that are cut off from the controllers. Such a broker keeps responding, but returns outdated
@@ -15,6 +16,9 @@ import (
 // other brokers stop listing even one of those brokers, the pool marks the address as cut off. The missing broker may
 // simply have stopped, so the pool keeps pinging the address for a newer list, until the mark is cleared or a dial fails
 // (see [Cluster.keepsWarm]).
+
+// reconnectPause is the minimum time between two occasions on which [Cluster.setCutOff] closes a broker's connections.
+const reconnectPause = 20 * time.Second
 
 // A peerList is a second opinion on whether a broker is still in the cluster. For example, the peerList for broker 1 may
 // hold the broker list that broker 2 returned. If that list omits broker 1, then broker 1 may be cut off.
@@ -51,7 +55,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 		from.agreesWith = shared
 	}
 
-	from.cutOff = from.isOmittedFrom(from.peerList.list)
+	c.setCutOff(from, from.isOmittedFrom(from.peerList.list))
 	hasOldMetadata := from.cutOff || from.progress.stale
 	if hasOldMetadata && unchanged { // a stale list must not make newer brokers look cut off
 		c.publishCutOff()
@@ -68,10 +72,27 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 		mayClear := !from.cutOff || b.peerList.broker == nil || b.peerList.broker == from
 		if omitted || mayClear {
 			b.peerList = peerList{from, list}
-			b.cutOff = omitted
+			c.setCutOff(b, omitted)
 		}
 	}
 	c.publishCutOff()
+}
+
+// setCutOff marks b as cut off, or ends the mark. If Kafka lists the address again, it may belong to a replacement, while
+// the open connections still lead to the old machine. So the mark ends together with those connections. A mark that keeps
+// coming back stays for reconnectPause, because it would otherwise cause a flood of logins. The caller holds c.mu.
+func (c *Cluster) setCutOff(b *broker, cutOff bool) {
+	ends := b.cutOff && !cutOff
+	if ends && b.open() > 0 {
+		now := c.clock.now()
+		if now < b.reconnectAfter {
+			return
+		}
+		b.reconnectAfter = now + int64(reconnectPause)
+		c.retireConnections(b)
+		c.wake()
+	}
+	b.cutOff = cutOff
 }
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
@@ -100,7 +121,7 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 
 // publishCutOff updates the result of [Cluster.CutOff]. The caller holds c.mu.
 func (c *Cluster) publishCutOff() {
-	c.hasStaleBroker = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.progress.stale })
+	c.hasStaleBroker = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && b.progress.stale })
 
 	var addrs []string
 	for _, b := range c.brokers {

@@ -1,6 +1,9 @@
 package pool
 
 import (
+	"context"
+	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -106,5 +109,84 @@ func TestPoolStopsReportingABrokerAsUnresponsiveOnceItLeavesTheCluster(t *testin
 		time.Sleep(noticeWithin)
 		require.Empty(t, c.CutOff())
 		require.Empty(t, c.Lost())
+	})
+}
+
+// withCutOffBroker runs a test on a pool whose third bootstrap address belongs to a broker that has been cut off for a
+// minute. New connections to that address go to the stub in target.
+func withCutOffBroker(t *testing.T, test func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, target *atomic.Pointer[kafkatest.Stub])) {
+	t.Helper()
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 4, kafkatest.StubConfig{Network: network})
+		formCluster(stubs[:3]...)
+		var target atomic.Pointer[kafkatest.Stub]
+		target.Store(stubs[2])
+		c := newCluster(t, network, kafkatest.Addrs(stubs[:3]...), func(cfg *Config) {
+			cfg.Dial = func(ctx context.Context, protocol, addr string) (net.Conn, error) {
+				if addr == stubs[2].Addr() {
+					addr = target.Load().Addr()
+				}
+				return network.DialContext(ctx, protocol, addr)
+			}
+		})
+		c.Start()
+		time.Sleep(time.Minute)
+		formCluster(stubs[:2]...)
+		time.Sleep(time.Minute)
+		require.Equal(t, []string{stubs[2].Addr()}, c.CutOff())
+		test(t, c, stubs, &target)
+	})
+}
+
+func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
+	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, target *atomic.Pointer[kafkatest.Stub]) {
+		old := stubs[2]
+		replacement := stubs[3]
+		held, err := c.AcquireFor(t.Context(), Want{Addr: old.Addr()})
+		require.NoError(t, err)
+
+		replacement.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), old.Broker())
+		target.Store(replacement)
+		formCluster(stubs[:3]...)
+		time.Sleep(noticeWithin)
+		require.Empty(t, c.CutOff())
+		_, err = lookup(t.Context(), held, "orders")
+		require.NoError(t, err, "a lookup in progress must not fail")
+		held.Release()
+		time.Sleep(time.Second)
+		require.Zero(t, old.Open())
+
+		for range 30 {
+			lease := acquire(t, c)
+			_, err = lookup(t.Context(), lease, "orders")
+			require.NoError(t, err)
+			lease.Release()
+		}
+		require.Positive(t, replacement.Count(kafkawire.APIKeyFindCoordinator))
+	})
+}
+
+func TestCutOffBrokerThatReturnsCostsOneConnection(t *testing.T) {
+	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
+		accepted := stubs[2].Accepted()
+		formCluster(stubs[:3]...)
+		time.Sleep(10 * time.Minute)
+
+		require.Empty(t, c.CutOff())
+		require.Equal(t, accepted+1, stubs[2].Accepted())
+	})
+}
+
+// Brokers 1 and 2 disagree about broker 3, so nearly every Metadata response sets or ends the mark.
+func TestMarkThatComesAndGoesCausesNoFloodOfLogins(t *testing.T) {
+	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
+		const duration = 10 * time.Minute
+		stubs[0].SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
+		time.Sleep(duration)
+		require.LessOrEqual(t, c.Stats().Retired["reset"], int64(duration/reconnectPause)+1)
+
+		formCluster(stubs[:3]...)
+		time.Sleep(reconnectPause + noticeWithin)
+		require.Empty(t, c.CutOff())
 	})
 }
