@@ -139,6 +139,18 @@ func (c *Cluster) startDueWork() int64 {
 	return next
 }
 
+// takeTurn keeps a Metadata refresh and a round of stale.go from overlapping, because they would need a second connection
+// to a broker that is otherwise idle. It waits no longer than lateAfter, so that a hung broker can't hold up the other
+// task. The caller must call end when it is done.
+func (c *Cluster) takeTurn() (end func()) {
+	select {
+	case c.turn <- struct{}{}:
+		return func() { <-c.turn }
+	case <-time.After(lateAfter):
+		return func() {}
+	}
+}
+
 // dialIfUnconnected dials one broker if the pool has no open connection at all. It doesn't dial while
 // another dial is in progress, unless that dial is slow. The result is the time at which dialIfUnconnected
 // should run again. The caller holds c.mu.

@@ -47,6 +47,9 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 // refresh asks a broker for Metadata, updates the pool's brokers, and schedules the next refresh.
 func (c *Cluster) refresh() {
 	defer c.work.Done()
+	endTurn := c.takeTurn()
+	defer endTurn()
+
 	c.mu.Lock()
 	d := &c.discovery
 	avoid := slices.Clone(d.askedAddrs)
@@ -338,6 +341,11 @@ func (c *Cluster) forgetCluster() {
 // stays, but loses its node id and no longer counts as discovered. The caller holds c.mu.
 func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
 	c.discovered = len(keptBrokers)
+
+	// While no discovered broker works, lookups go to the bootstrap addresses, so their applied offsets still matter.
+	works := func(b *broker) bool { return keptBrokers[b] && b.health.connected }
+	usesBootstrap := keptBrokers != nil && !slices.ContainsFunc(c.brokers, works)
+
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {
 		if keptBrokers[b] {
 			return false
@@ -353,7 +361,9 @@ func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
 		}
 		b.node.Store(kafkawire.NoNode)
 		b.rack, b.sharedBy = "", nil
-		b.progress = progress{}
+		if !usesBootstrap {
+			b.progress = progress{}
+		}
 
 		if b.bootstrap {
 			return false

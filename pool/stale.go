@@ -50,6 +50,9 @@ func (c *Cluster) watchOffsets() {
 // readOffsets returns the applied offsets of the brokers that respond. It leaves out the brokers that seem to be hung,
 // because they would delay the round.
 func (c *Cluster) readOffsets() map[*broker]int64 {
+	endTurn := c.takeTurn()
+	defer endTurn()
+
 	offsets := map[*broker]int64{}
 	var reading sync.WaitGroup
 
@@ -120,7 +123,7 @@ func (c *Cluster) compareOffsets(offsets map[*broker]int64) {
 		b.progress.note(offset, target)
 		switch isStale := b.progress.stale; {
 		case isStale && !wasStale:
-			b.log.Warn("the broker has stopped applying metadata, so lookups go to other brokers; check its log and its disks",
+			b.log.Warn("the broker has stopped applying metadata, so lookups go to other brokers; check its log, its disks and the controllers",
 				"applied_offset", offset, "expected_offset", target)
 		case wasStale && !isStale:
 			b.log.Info("the broker is applying metadata again")

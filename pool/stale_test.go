@@ -1,9 +1,13 @@
 package pool
 
 import (
+	"context"
+	"log/slog"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -99,14 +104,18 @@ func onBroker3(offset func(current int64) int64) offsetFunc {
 	}
 }
 
-// choices returns the addresses that the pool chooses for callers that accept any broker.
+// choices returns the addresses that the pool chooses for callers that accept any broker. The callers come at different
+// times, because at any one moment, the pool itself may be using a broker's only connection.
 func (k *kraftCluster) choices(t *testing.T) map[string]bool {
 	t.Helper()
 	chosen := map[string]bool{}
-	for range 2 * len(k.stubs) {
-		lease := acquire(t, k.Cluster)
-		chosen[lease.Addr()] = true
-		lease.Release()
+	for range 3 {
+		for range 2 * len(k.stubs) {
+			lease := acquire(t, k.Cluster)
+			chosen[lease.Addr()] = true
+			lease.Release()
+		}
+		time.Sleep(100 * time.Millisecond)
 	}
 	return chosen
 }
@@ -239,6 +248,80 @@ func TestLoadBalancerCountsAsStaleWhileABrokerIs(t *testing.T) {
 	})
 }
 
+// viaAliases makes the advertised addresses unreachable, and gives each of the first three brokers a bootstrap address.
+func viaAliases(cfg *Config) {
+	cfg.AddressMap = map[string]string{"broker-4:9092": "nowhere:9092"}
+	for i, advertised := range cfg.Bootstrap {
+		cfg.Bootstrap[i] = "alias-" + advertised
+		cfg.AddressMap[cfg.Bootstrap[i]] = advertised
+		cfg.AddressMap[advertised] = "nowhere:9092"
+	}
+}
+
+func TestStaleBrokerIsFoundIfOnlyTheBootstrapAddressesWork(t *testing.T) {
+	withKRaft(t, kraftOptions{brokers: 4, adjust: []func(*Config){viaAliases}}, func(t *testing.T, k *kraftCluster) {
+		stale := "alias-" + k.stubs[2].Addr()
+		formCluster(k.stubs[:3]...)
+		time.Sleep(time.Minute)
+		k.requireNeverStale(t)
+		k.stall()
+		time.Sleep(staleWithin)
+		require.Equal(t, []string{stale}, k.CutOff())
+		require.Len(t, k.choices(t), 2)
+
+		formCluster(k.stubs...) // the pool doesn't know yet that it can't reach the new broker either
+		require.Never(t, func() bool { return !slices.Contains(k.CutOff(), stale) }, time.Minute, time.Second)
+
+		k.report(healthyOffsets)
+		time.Sleep(offsetsInterval + time.Second)
+		require.Empty(t, k.CutOff())
+	})
+}
+
+// The pool stops reading the offsets of the bootstrap addresses, so it would never see this one recover.
+func TestBootstrapAddressIsNoLongerStaleOnceTheAdvertisedAddressesWork(t *testing.T) {
+	var isBlocked atomic.Bool
+	isBlocked.Store(true)
+	firewall := func(cfg *Config) {
+		dial := cfg.Dial
+		for i, advertised := range cfg.Bootstrap {
+			cfg.Bootstrap[i] = "alias-" + advertised
+		}
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			addr, isAlias := strings.CutPrefix(addr, "alias-")
+			if !isAlias && isBlocked.Load() {
+				addr = "nowhere:9092"
+			}
+			return dial(ctx, network, addr)
+		}
+	}
+	withKRaft(t, kraftOptions{adjust: []func(*Config){firewall}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(staleWithin)
+		require.Len(t, k.CutOff(), 1)
+
+		isBlocked.Store(false)
+		time.Sleep(2 * time.Second)
+		k.report(healthyOffsets)
+		time.Sleep(staleWithin)
+		require.Empty(t, k.CutOff())
+	})
+}
+
+func TestPoolWarnsOnceAboutAStaleBroker(t *testing.T) {
+	var log testenv.Buffer
+	logging := func(cfg *Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) }
+	withKRaft(t, kraftOptions{adjust: []func(*Config){logging}}, func(t *testing.T, k *kraftCluster) {
+		k.requireNeverStale(t)
+		require.NotContains(t, log.String(), "applying metadata")
+
+		k.stall()
+		time.Sleep(4 * staleWithin)
+		require.Equal(t, 1, strings.Count(log.String(), "has stopped applying metadata"))
+		require.Contains(t, log.String(), "the controllers")
+	})
+}
+
 // The stale broker still has the broker list from before broker 4 joined.
 func TestStaleBrokerDoesNotMakeANewBrokerLookCutOff(t *testing.T) {
 	withKRaft(t, kraftOptions{brokers: 4}, func(t *testing.T, k *kraftCluster) {
@@ -313,6 +396,44 @@ func TestOffsetsCostOneRequestPerRoundAndNoConnection(t *testing.T) {
 		require.InDelta(t, rounds-1, stub.Count(kafkawire.APIKeyAPIVersions), 1)
 		require.Equal(t, accepted, stub.Accepted())
 	})
+}
+
+func TestRoundAndRefreshShareTheOnlyConnectionOfABroker(t *testing.T) {
+	withKRaft(t, kraftOptions{roundTrip: 200 * time.Millisecond}, func(t *testing.T, k *kraftCluster) {
+		accepted := func() int { return k.stubs[0].Accepted() + k.stubs[1].Accepted() + k.stubs[2].Accepted() }
+		k.stubs[1].Down()
+		k.stubs[2].Down()
+		formCluster(k.stubs[0])
+		time.Sleep(10 * time.Minute)
+
+		before := accepted()
+		time.Sleep(30 * time.Minute)
+		require.Equal(t, before, accepted())
+		require.Equal(t, 1, k.stubs[0].Open())
+	})
+}
+
+func TestRoundDoesNotWaitForABrokerThatIsStillBeingDialedOrIsHung(t *testing.T) {
+	for _, isHung := range []bool{false, true} {
+		simulated(t, func(t *testing.T, network *kafkatest.Network) {
+			stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
+			patient := func(cfg *Config) { cfg.RequestTimeout = time.Minute }
+			c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery, patient)
+			network.SetSilent(stubs[1].Addr(), !isHung)
+			c.Start()
+			time.Sleep(time.Second)
+			if isHung {
+				for _, api := range []kafkawire.APIKey{kafkawire.APIKeyAPIVersions, kafkawire.APIKeyMetadata} {
+					stubs[1].On(api, func(*kafkatest.Request) {})
+				}
+				time.Sleep(4 * pingInterval)
+			}
+
+			began := time.Now()
+			require.Len(t, c.readOffsets(), 1)
+			require.Less(t, time.Since(began), 2*lateAfter, "hung: %v", isHung)
+		})
+	}
 }
 
 func TestOffsetRequestDoesNotCountAsAWorkingLookup(t *testing.T) {
