@@ -15,9 +15,12 @@ import (
 )
 
 const (
-	// renewBefore is how long before their expiry credentials are replaced. MSK ends a session when its credentials expire,
-	// so each re-authentication with the same credentials gets a shorter session, until MSK refuses it as too short.
-	renewBefore = time.Minute
+	// maxMargin is how long before their expiry credentials are normally replaced. MSK ends a session when its credentials
+	// expire by AWS's clock, and our clock may be as much as five minutes slow before MSK refuses a signature.
+	maxMargin = 5 * time.Minute
+	// minMargin is the least margin for short-lived credentials. Each re-authentication with the same credentials gets a
+	// shorter session, until MSK refuses it as too short.
+	minMargin = time.Minute
 	// minLifetime is how long credentials must still last to be used at all. A broker's refusal is a final error, so it is
 	// better to report an outage, which callers retry.
 	minLifetime = 5 * time.Second
@@ -31,20 +34,27 @@ type cache struct {
 	source   *source
 	provider aws.CredentialsProvider
 	held     atomic.Pointer[aws.Credentials] // never nil; has no keys until the provider has returned some
+	margin   atomic.Int64                    // how long before their expiry the held credentials are replaced
 	renewals singleflight.Group
 }
 
 func newCache(s *source, provider aws.CredentialsProvider) *cache {
 	c := &cache{source: s, provider: provider}
 	c.held.Store(&aws.Credentials{})
+	c.margin.Store(int64(maxMargin))
 	return c
 }
 
-// Retrieve returns credentials that last at least minLifetime. It tries to renew those that expire within renewBefore,
-// and returns the old ones if that fails or is slow.
+// isDue reports whether it is time to replace the credentials.
+func (c *cache) isDue(credentials aws.Credentials) bool {
+	return !lasts(credentials, time.Duration(c.margin.Load()))
+}
+
+// Retrieve returns credentials that last at least minLifetime. It tries to renew those that expire soon, and
+// returns the old ones if that fails or is slow.
 func (c *cache) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	held := *c.held.Load()
-	if lasts(held, renewBefore) {
+	if !c.isDue(held) {
 		return held, nil
 	}
 
@@ -74,7 +84,7 @@ func (c *cache) Retrieve(ctx context.Context) (aws.Credentials, error) {
 // attempt's error instead.
 func (c *cache) renew(ctx context.Context) error {
 	old := *c.held.Load()
-	if lasts(old, renewBefore) {
+	if !c.isDue(old) {
 		return nil // another login has just renewed them
 	}
 	backoff := &c.source.backoff
@@ -91,10 +101,17 @@ func (c *cache) renew(ctx context.Context) error {
 		err = fmt.Errorf("the AWS credentials expired at %s; renew them at their source: %s", expiry, fresh.Source)
 		return c.keepUsing(old, err)
 	}
+
+	// Short-lived credentials would be due again at once, so use them for half of their life. We can only tell their
+	// lifetime if they are newer than the ones that we had.
+	if old.HasKeys() && fresh.Expires.After(old.Expires) {
+		half := time.Until(fresh.Expires) / 2
+		c.margin.Store(int64(min(max(half, minMargin), maxMargin)))
+	}
 	c.held.Store(&fresh)
 
 	// A source with a cache of its own may return the same credentials until they expire, so don't ask it for each login.
-	stillExpiring := old.HasKeys() && !lasts(fresh, renewBefore)
+	stillExpiring := old.HasKeys() && c.isDue(fresh)
 	if stillExpiring || !lasts(fresh, minLifetime) {
 		err = fmt.Errorf("the source of the AWS credentials (%s) %w: its newest ones expire at %s", fresh.Source, ErrOutage, expiry)
 		return backoff.Fail(err, 0)

@@ -145,7 +145,7 @@ func requireToken(t *testing.T, s *Signer, want string) {
 	require.Equal(t, want, token)
 }
 
-func TestAWSCredentialsAreRenewedInTheirLastMinuteAndNotBefore(t *testing.T) {
+func TestAWSCredentialsAreRenewedInTheirLastFiveMinutesAndNotBefore(t *testing.T) {
 	for name, source := range temporarySources {
 		t.Run(name, func(t *testing.T) {
 			source.run(t, func(t *testing.T, issuer *issuer, s *Signer) {
@@ -153,7 +153,7 @@ func TestAWSCredentialsAreRenewedInTheirLastMinuteAndNotBefore(t *testing.T) {
 				requireToken(t, s, old)
 
 				issuer.requests.Store(0)
-				time.Sleep(13*time.Minute + 59*time.Second)
+				time.Sleep(9*time.Minute + 59*time.Second)
 				fresh := issuer.issue(t)
 				requireToken(t, s, old)
 				require.Zero(t, issuer.requests.Load())
@@ -226,6 +226,50 @@ func TestLoginsDoNotHammerASourceThatHasNoNewAWSCredentials(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The source issues new credentials on each request, and their expiry follows AWS's clock.
+func TestAWSCredentialsAreRenewedInTimeButNotAtEachLogin(t *testing.T) {
+	for _, c := range []struct {
+		lifetime, slowClock time.Duration
+		renewalsPerHour     int
+	}{
+		{15 * time.Minute, 0, 6},
+		{15 * time.Minute, 4 * time.Minute, 4},
+		{5 * time.Minute, 0, 25},
+		{5 * time.Minute, 3 * time.Minute, 15},
+		{2 * time.Minute, 0, 60},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			requests := 0
+			cache := newCache(&source{}, aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+				requests++
+				expiry := time.Now().Add(c.slowClock + c.lifetime)
+				return aws.Credentials{AccessKeyID: "KEY", SecretAccessKey: "s", CanExpire: true, Expires: expiry}, nil
+			}))
+
+			for range 3600 {
+				credentials, err := cache.Retrieve(t.Context())
+				require.NoError(t, err)
+				require.GreaterOrEqual(t, time.Until(credentials.Expires)-c.slowClock, time.Minute, "%+v", c)
+				time.Sleep(time.Second)
+			}
+
+			require.InDelta(t, c.renewalsPerHour, requests, 1, "%+v", c)
+			require.False(t, cache.source.backoff.InOutage())
+		})
+	}
+}
+
+// A source with a cache of its own hands out credentials that are about to expire, although it works.
+func TestFirstAWSCredentialsAreNoOutageEvenIfTheyExpireSoon(t *testing.T) {
+	temporarySources["container"].run(t, func(t *testing.T, issuer *issuer, s *Signer) {
+		old := issuer.issue(t)
+		time.Sleep(12 * time.Minute)
+		requireToken(t, s, old)
+
+		requireToken(t, s, issuer.issue(t))
+	})
 }
 
 func TestSlowRenewalDoesNotBlockALoginWhileTheOldCredentialsWork(t *testing.T) {
