@@ -377,6 +377,46 @@ func TestANewConnectionReplacesAsManyAsTheLimitNeeds(t *testing.T) {
 	})
 }
 
+func TestAChannelIsIdleOnlyAfterItsLastCall(t *testing.T) {
+	withFakePorts(t, 1, func(_ *testing.T, p *fakePorts) {
+		channel := p.openChannel(1)
+		p.reportCall(channel, &stats.Begin{}, &stats.Begin{}, &stats.End{})
+		time.Sleep(time.Minute)
+		p.requireDecision(delayConnection, 1, restPort)
+
+		p.reportCall(channel, &stats.End{})
+		time.Sleep(minIdleTime)
+		p.leakREST(1)
+		p.requireClosed(channel)
+	})
+}
+
+func TestAChannelThatEndsDuringACallDoesNotBecomeIdle(t *testing.T) {
+	withFakePorts(t, 1, func(t *testing.T, p *fakePorts) {
+		channel := p.openChannel(1)
+		p.reportCall(channel, &stats.Begin{})
+		grpcEvents{conns: p.connections}.HandleConn(channel.ctx, &stats.ConnEnd{})
+		p.reportCall(channel, &stats.End{})
+
+		require.Nil(t, p.idle.nextToClose())
+	})
+}
+
+func TestAChannelThatWasReplacedDuringItsHandshakeIsNotCountedAgain(t *testing.T) {
+	withFakePorts(t, 1, func(t *testing.T, p *fakePorts) {
+		late := p.requireDecision(serveConnection, 1, grpcPort)
+		time.Sleep(firstCallTime)
+		p.leakREST(2)
+		p.requireClosed(late)
+
+		late.ctx = grpcEvents{conns: p.connections}.TagConn(t.Context(), &stats.ConnTagInfo{LocalAddr: late.LocalAddr(), RemoteAddr: late.remote})
+		p.reportCall(late, &stats.Begin{}, &stats.End{})
+
+		require.Equal(t, 1, p.total)
+		require.Len(t, p.idle.byHost, 1)
+	})
+}
+
 func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 	for _, state := range []http.ConnState{http.StateClosed, http.StateHijacked} {
 		withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
