@@ -272,6 +272,19 @@ func TestFirstAWSCredentialsAreNoOutageEvenIfTheyExpireSoon(t *testing.T) {
 	})
 }
 
+// Our clock may be slow, so the same credentials again are no reason to wait longer before the next attempt.
+func TestUnchangedAWSCredentialsStayDueForRenewal(t *testing.T) {
+	temporarySources["container"].run(t, func(t *testing.T, issuer *issuer, s *Signer) {
+		old := issuer.issue(t)
+		requireToken(t, s, old)
+		time.Sleep(10*time.Minute + time.Second)
+		requireToken(t, s, old)
+
+		time.Sleep(10 * time.Second)
+		requireToken(t, s, issuer.issue(t))
+	})
+}
+
 func TestSlowRenewalDoesNotBlockALoginWhileTheOldCredentialsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		respond := make(chan struct{})
