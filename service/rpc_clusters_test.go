@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -113,6 +114,31 @@ func TestHungClusterDoesNotStarveCallsToOtherClusters(t *testing.T) {
 		leave()
 		for range cap(ended) {
 			require.Equal(t, codes.Canceled, status.Code(<-ended))
+		}
+	})
+}
+
+func TestClustersWithoutALimitRefuseNoCall(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		slow, stub := serviceOver(t)
+		stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+			r.Conn.Sleep(100 * time.Millisecond)
+			r.Reply(r.DefaultAnswer())
+		})
+		other, _ := serviceOver(t)
+		clusters := NewClusters(0)
+		clusters.Add("slow", slow)
+		clusters.Add("other", other)
+
+		ended := make(chan error, 20)
+		for range cap(ended) {
+			go func() {
+				_, err := clusters.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", Cluster: "slow"})
+				ended <- err
+			}()
+		}
+		for range cap(ended) {
+			require.NoError(t, <-ended)
 		}
 	})
 }
