@@ -49,7 +49,7 @@ func documentedBlocks(t *testing.T, language string) []string {
 func buildProgram(t *testing.T, source string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "lookup")
-	build := testenv.Tool(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, writeFile(t, "main.go", []byte(source)))
+	build := testenv.Tool(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, testenv.File(t, "main.go", []byte(source)))
 
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -98,7 +98,7 @@ func TestDocumentedGoClientWorksWithTLSAndAToken(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, program, args...)
-		cmd.Dir = filepath.Dir(writeFile(t, "ca.crt", trusted.PEM))
+		cmd.Dir = filepath.Dir(testenv.File(t, "ca.crt", trusted.PEM))
 		cmd.Env = []string{"COORDSVC_TOKEN=" + token}
 		out, err := cmd.CombinedOutput()
 		return string(out), err
@@ -170,9 +170,9 @@ func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
 	own := ca.Issue("coordsvc", "127.0.0.1")
 	return serve(t,
 		"COORDSVC_TLS_ENABLED=true",
-		"COORDSVC_TLS_CERT_FILE="+writeFile(t, "tls.crt", own.CertPEM),
-		"COORDSVC_TLS_KEY_FILE="+writeFile(t, "tls.key", own.KeyPEM),
-		"COORDSVC_AUTH_TOKEN_FILE="+writeFile(t, "tokens", []byte("reader:"+readerToken)),
+		"COORDSVC_TLS_CERT_FILE="+testenv.File(t, "tls.crt", own.CertPEM),
+		"COORDSVC_TLS_KEY_FILE="+testenv.File(t, "tls.key", own.KeyPEM),
+		"COORDSVC_AUTH_TOKEN_FILE="+testenv.File(t, "tokens", []byte("reader:"+readerToken)),
 	)
 }
 
@@ -204,12 +204,4 @@ func serve(t *testing.T, settings ...string) string {
 		require.NoError(t, <-stopped)
 	})
 	return service.GRPCAddr().String()
-}
-
-// writeFile writes a file into a new directory, and returns its path.
-func writeFile(t *testing.T, name string, content []byte) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.WriteFile(path, content, 0o600))
-	return path
 }

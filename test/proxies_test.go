@@ -155,7 +155,7 @@ type proxiedService struct {
 func serveBehind(t *testing.T, proxy proxyProgram, drainDelay string) *proxiedService {
 	t.Helper()
 	s := &proxiedService{brokers: kafkatest.Fake(t, 3).ListenAddrs()}
-	tokens := consoletest.File(t, "oncall:"+consoletest.OnCall)
+	tokens := testenv.File(t, "file", "oncall:"+consoletest.OnCall)
 	for i := range s.instances {
 		s.flags[i] = []string{
 			"--auth-token-file", tokens,

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -76,7 +75,7 @@ func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 
 	prod := strings.Join(startClusterWithID(t, "prod"), ",")
 	decoy := startClusterWithID(t, "decoy")
-	clusters := consoletest.File(t, fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))
+	clusters := testenv.File(t, "file", fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))
 	service := serve(t, decoy, "--config", clusters) // a call that names no cluster also reaches the decoy
 	service.ready(t)
 	url := "http://" + service.addresses["REST"]
@@ -85,8 +84,8 @@ func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 		{"COORDSVC_SERVER=" + url},
 		{"COORDSVC_KAFKA_BROKERS=" + decoy[0]},
 		{"COORDSVC_CLUSTER=decoy", "COORDSVC_CONFIG=" + clusters},
-		{"COORDSVC_CONFIG=" + consoletest.File(t, "cluster: decoy\nserver: "+url)},
-		{"COORDSVC_KAFKA_PROPERTIES_FILE=" + consoletest.File(t, "bootstrap.servers="+decoy[0])},
+		{"COORDSVC_CONFIG=" + testenv.File(t, "file", "cluster: decoy\nserver: "+url)},
+		{"COORDSVC_KAFKA_PROPERTIES_FILE=" + testenv.File(t, "file", "bootstrap.servers="+decoy[0])},
 	}
 	for name, recipe := range restartRecipes(t) {
 		recipe = exampleBrokers.ReplaceAllString(recipe, prod)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // readmeCommands returns the commands from the README's table as a script. It adds --until-stable to "coordsvc watch", so
@@ -36,12 +37,12 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 	ca := kafkatest.NewAuthority(t, "platform")
 	own := ca.Issue("coordsvc", "127.0.0.1")
 	p := serve(t, cluster.Bootstrap(), "--tls-enabled",
-		"--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM)),
-		"--auth-token-file", consoletest.File(t, "oncall:"+consoletest.OnCall),
-		"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:oncall"], prefixes: [orders]}]`))
+		"--tls-cert-file", testenv.File(t, "file", string(own.CertPEM)), "--tls-key-file", testenv.File(t, "file", string(own.KeyPEM)),
+		"--auth-token-file", testenv.File(t, "file", "oncall:"+consoletest.OnCall),
+		"--auth-policy-file", testenv.File(t, "file", `rules: [{callers: ["token:oncall"], prefixes: [orders]}]`))
 	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeCommands(t) + "coordsvc keys -o name | coordsvc explain -"
 	cmd := exec.CommandContext(t.Context(), "bash", "-exo", "pipefail", "-c", script)
-	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + consoletest.File(t, string(ca.PEM)),
+	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + testenv.File(t, "file", string(ca.PEM)),
 		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall}
 	cmd.Env = append(cmd.Env, callTimeoutEnv()...)
 	out, err := cmd.CombinedOutput()

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // The command "config --terminal" does not connect to the server, so the hosts in the table need not exist.
@@ -18,11 +18,11 @@ func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 	const server = "--server=http://coordsvc.example:8080"
 	const token = "COORDSVC_TOKEN=hunter2"
 	const warning = "warning: the token is sent unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
-	allowed := "--config=" + consoletest.File(t, "server: http://coordsvc.example:8080\nallow-plain-token: true")
+	allowed := "--config=" + testenv.File(t, "file", "server: http://coordsvc.example:8080\nallow-plain-token: true")
 
 	for _, c := range []struct{ flags, env, want string }{
 		{server, token, warning},
-		{server + " --token-file=" + consoletest.File(t, "hunter2"), "", warning},
+		{server + " --token-file=" + testenv.File(t, "file", "hunter2"), "", warning},
 		{"--server=HTTP://192.0.2.1", token, "unencrypted to 192.0.2.1;"},
 		{"--server=http://localhost.example", token, "unencrypted to localhost.example;"},
 		{server, "", ""},
@@ -64,7 +64,7 @@ func TestUnencryptedTokenWarningMentionsTheHTTPProxy(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +
-			" --kafka-sasl-oauth-client-secret-file=" + consoletest.File(t, "hunter2")
+			" --kafka-sasl-oauth-client-secret-file=" + testenv.File(t, "file", "hunter2")
 		for _, command := range []string{"keys", "clusters"} {
 			require.Contains(t, n.coordsvc(t, strings.Fields(command+oauth)...).err, route)
 			got = n.coordsvc(t, strings.Fields(command+oauth+" --allow-plain-token")...)
@@ -78,7 +78,7 @@ func TestCommandsWarnAboutLostTLSOnlyForTheClustersThatTheyUse(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		const settings = "kafka: {brokers: 'SASL_SSL://%[1]s', sasl: {username: u, password: p}}\nclusters: {b: {brokers: '%[1]s'}}"
 		address := n.freeAddress(t)
-		flags := " --kafka-sasl-mechanism=SCRAM-SHA-512 --config=" + consoletest.File(t, fmt.Sprintf(settings, address))
+		flags := " --kafka-sasl-mechanism=SCRAM-SHA-512 --config=" + testenv.File(t, "file", fmt.Sprintf(settings, address))
 
 		for command, want := range map[string]int{
 			"lookup orders --cluster=b":                1,

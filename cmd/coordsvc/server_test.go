@@ -17,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func (n network) fakeServer(t *testing.T, handle http.HandlerFunc) string {
@@ -66,10 +67,10 @@ func TestCLIPrintsAOneLineErrorIfACallToTheServiceFails(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		ca := kafkatest.NewAuthority(t, "platform")
 		own, client := ca.Issue("coordsvc", "127.0.0.1"), ca.Issue("operator")
-		caFile := consoletest.File(t, string(ca.PEM))
-		withTLS := []string{"--tls-enabled", "--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM))}
-		secure, secureGRPC := n.startService(t, append(withTLS, "--auth-token-file", consoletest.File(t, "billing:"+consoletest.Billing),
-			"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
+		caFile := testenv.File(t, "file", string(ca.PEM))
+		withTLS := []string{"--tls-enabled", "--tls-cert-file", testenv.File(t, "file", string(own.CertPEM)), "--tls-key-file", testenv.File(t, "file", string(own.KeyPEM))}
+		secure, secureGRPC := n.startService(t, append(withTLS, "--auth-token-file", testenv.File(t, "file", "billing:"+consoletest.Billing),
+			"--auth-policy-file", testenv.File(t, "file", `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
 		mutual, _ := n.startService(t, append(withTLS, "--tls-client-auth=require", "--tls-client-ca-file", caFile)...)
 		plain, plainGRPC := n.startService(t)
 
@@ -85,7 +86,7 @@ func TestCLIPrintsAOneLineErrorIfACallToTheServiceFails(t *testing.T) {
 			}
 		})
 
-		otherCA := consoletest.File(t, string(kafkatest.NewAuthority(t, "other").PEM))
+		otherCA := testenv.File(t, "file", string(kafkatest.NewAuthority(t, "other").PEM))
 		trusted := " --ca-file=" + caFile + " --server=https://"
 
 		for _, c := range []struct {
@@ -94,8 +95,8 @@ func TestCLIPrintsAOneLineErrorIfACallToTheServiceFails(t *testing.T) {
 			says        string
 		}{
 			{"lookup billing-1" + trusted + secure, consoletest.Billing, 0, ""},
-			{"lookup billing-1 --token-file=" + consoletest.File(t, consoletest.Billing+"\n") + trusted + secure, "wrong", 0, ""},
-			{"brokers --cert-file=" + consoletest.File(t, string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
+			{"lookup billing-1 --token-file=" + testenv.File(t, "file", consoletest.Billing+"\n") + trusted + secure, "wrong", 0, ""},
+			{"brokers --cert-file=" + testenv.File(t, "file", string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
 			{"brokers" + trusted + mutual, "", 3, "--cert-file"},
 			{"watch k" + trusted + secure, "", 3, "needs a token; set COORDSVC_TOKEN"},
 			{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid for this service"},
@@ -213,9 +214,9 @@ func TestConnectionFlagsOverrideEnvVarsWhichOverrideTheConfigFile(t *testing.T) 
 
 func TestConfigCommandIgnoresSettingsThatOnlyClientCommandsUse(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
-	with := commandLine{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
-	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)
-	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
+	with := commandLine{args: append(args, testenv.File(t, "file", "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
+	require.Equal(t, coordsvc(t, append(args, testenv.File(t, "file", ""))...), with)
+	require.Contains(t, coordsvc(t, append(args, testenv.File(t, "file", "token-file: tokens"))...).err, "the service reads auth.token-file")
 }
 
 func TestOkToStopFailsIfTheServerVersionIsTooOld(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -35,7 +34,7 @@ func readFiles(t *testing.T, settings string) error {
 func timeReading(t *testing.T, settings string) (time.Duration, error) {
 	t.Helper()
 	file := writeIn(t, t.TempDir(), "coordsvc.yaml", settings)
-	start := cpuTime(t)
+	start := testenv.CPUTime(t)
 	loaded, err := config.Load(config.Sources{File: file, Require: []string{"kafka.brokers"}})
 	if err == nil {
 		var built *Service
@@ -43,16 +42,7 @@ func timeReading(t *testing.T, settings string) (time.Duration, error) {
 			built.Close()
 		}
 	}
-	return cpuTime(t) - start, err
-}
-
-// cpuTime returns the CPU time of this process. The kernel only estimates how that time divides into user and system
-// time, but the sum of the two is exact.
-func cpuTime(t *testing.T) time.Duration {
-	t.Helper()
-	var usage syscall.Rusage
-	require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return testenv.CPUTime(t) - start, err
 }
 
 func hugeFile(t *testing.T) string {

@@ -3,8 +3,6 @@ package auth
 import (
 	"crypto/sha256"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,6 +10,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const (
@@ -89,16 +88,9 @@ func authenticatorOf(t testing.TB, cfg Config) *Authenticator {
 	return a
 }
 
-func writeTempFile(t testing.TB, name, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return path
-}
-
 func TestAuthenticateAcceptsOnlyAWellFormedKnownBearerToken(t *testing.T) {
 	const punctuated = "azAZ09-._~+/azAZ09==" // has every kind of character that RFC 6750 allows
-	a := authenticatorOf(t, Config{TokenFile: writeTempFile(t, "tokens", "ci:"+ciToken+"\nci:"+punctuated)})
+	a := authenticatorOf(t, Config{TokenFile: testenv.File(t, "tokens", "ci:"+ciToken+"\nci:"+punctuated)})
 
 	for _, c := range []struct {
 		headers []string
@@ -147,11 +139,11 @@ func TestCredentialsAreIgnoredIfAuthenticationIsOff(t *testing.T) {
 }
 
 func TestIncompleteAuthSettingsAreRejected(t *testing.T) {
-	policy := writeTempFile(t, "policy", goodPolicy)
+	policy := testenv.File(t, "policy", goodPolicy)
 	for says, cfg := range map[string]Config{
 		"auth.policy-file: ":       {PolicyFile: policy},
 		"auth.allowed-subjects: ":  {AllowedSubjects: []string{"a"}},
-		"auth.token-file: ":        {TokenFile: writeTempFile(t, "empty", "")},
+		"auth.token-file: ":        {TokenFile: testenv.File(t, "empty", "")},
 		"auth.oidc.audience: must": {OIDC: OIDC{Issuer: "https://login.example"}},
 	} {
 		_, err := New(cfg)
@@ -165,7 +157,7 @@ func TestInvalidPolicyOrAllowedSubjectPreventsStartup(t *testing.T) {
 	require.ErrorContains(t, err, "auth.allowed-subjects: ")
 
 	oidc := OIDC{Issuer: "https://login.example", Audiences: []string{"coordsvc"}}
-	_, err = New(Config{OIDC: oidc, PolicyFile: writeTempFile(t, "policy", "rules: []")})
+	_, err = New(Config{OIDC: oidc, PolicyFile: testenv.File(t, "policy", "rules: []")})
 	require.ErrorContains(t, err, "auth.policy-file: ")
 }
 

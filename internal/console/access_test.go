@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/server"
 	"github.com/coordsvc/coordsvc/internal/testkit/oidctest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func (c client) anonymous() client { return c.with("Accept", "text/html") }
@@ -109,7 +110,7 @@ func TestConsoleHidesForbiddenGroupsAndSuggestsARuleToAllowThem(t *testing.T) {
 	page.requireText(t, http.StatusForbidden, "token:billing is not allowed to look up 5 of 6 groups in staging", "Use another token")
 
 	page.html = inlineTag.ReplaceAllString(page.html, "")
-	rule := consoletest.File(t, page.findAll(`>(rules:[^<]*)`)[0])
+	rule := testenv.File(t, "file", page.findAll(`>(rules:[^<]*)`)[0])
 	c = startAsOnCall(t, func(cfg *server.Config) { cfg.Auth.PolicyFile = rule }).as(consoletest.Billing)
 	c.get(path).requireText(t, http.StatusForbidden, "1 of 6 groups", "billing-daily Not allowed") // the policy now has only the suggested rule, which omits billing-daily
 }

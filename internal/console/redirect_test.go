@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // destination returns the link that the browser opens next, or "" if it stays on this page. It checks that the headers fit
@@ -29,7 +29,7 @@ func (r reply) destination(t *testing.T) string {
 
 func TestRedirectsOfAnyLengthFitIntoTheHeadersThatNginxAllows(t *testing.T) {
 	token := strings.Repeat("0123456789", 150)
-	c := startAsOnCall(t, func(cfg *server.Config) { cfg.Auth.TokenFile = consoletest.File(t, "oncall:"+token) }).anonymous()
+	c := startAsOnCall(t, func(cfg *server.Config) { cfg.Auth.TokenFile = testenv.File(t, "file", "oncall:"+token) }).anonymous()
 	c.header.Set("X-Request-Id", strings.Repeat("r", 128))
 
 	for length := 1; length < 6000; length += 250 {

@@ -13,6 +13,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/service"
 )
 
@@ -55,7 +56,7 @@ func TestPolicyHidesOtherClustersOnlyIfItSaysSo(t *testing.T) {
 			r := start(t, &fakeService{}, withTokenAuth(t), func(cfg *Config) {
 				cfg.Clusters = clusters
 				cfg.Auth.Clusters = []string{"payments", "staging"}
-				cfg.Auth.PolicyFile = secretFile(t, "policy.yaml", rules)
+				cfg.Auth.PolicyFile = testenv.File(t, "policy.yaml", rules)
 			})
 
 			ctx := withAuthHeaders(t.Context(), "Bearer "+c.token)

@@ -28,6 +28,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // retryable returns an UNAVAILABLE error that tells the client to retry after 20 ms.
@@ -58,7 +59,7 @@ func TestGRPCErrorsAreSentAsTrailersOnlyResponses(t *testing.T) {
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(request.GetKey())}, nil
 	}}
 	message := func(m proto.Message) []byte { return frameOf(0, must(proto.Marshal(m))) }
-	policy := secretFile(t, "policy.yaml", "rules:\n  - callers: ['token:ci']\n    key-types: [GROUP]\n    prefixes: ['']\n")
+	policy := testenv.File(t, "policy.yaml", "rules:\n  - callers: ['token:ci']\n    key-types: [GROUP]\n    prefixes: ['']\n")
 	r := start(t, svc, withTokenAuth(t), func(c *Config) {
 		c.Auth.PolicyFile, c.MaxMessageBytes, c.MaxKeys = policy, 4096, 10
 	})

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service"
 )
@@ -60,7 +60,7 @@ func benchmark(b *testing.B, keys []string) {
 
 			b.SetParallelism(16)
 			b.ReportAllocs()
-			used := cpuTime(b)
+			used := testenv.CPUTime(b)
 			b.ResetTimer()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
@@ -72,7 +72,7 @@ func benchmark(b *testing.B, keys []string) {
 			})
 			b.StopTimer()
 
-			b.ReportMetric(float64((cpuTime(b)-used).Microseconds())/float64(b.N), "cpu-µs/op")
+			b.ReportMetric(float64((testenv.CPUTime(b)-used).Microseconds())/float64(b.N), "cpu-µs/op")
 			for _, stub := range r.stubs {
 				stub.Forget()
 			}
@@ -87,13 +87,13 @@ func BenchmarkTelemetryOverhead(b *testing.B) {
 	const calls = 100
 	req := &coordsvcv1.FindCoordinatorsRequest{Keys: keysOf(1)}
 	round := func(b *testing.B, r *rig) float64 {
-		used := cpuTime(b)
+		used := testenv.CPUTime(b)
 		for range calls {
 			if _, err := r.grpc.FindCoordinators(context.Background(), req); err != nil {
 				b.Fatal(err)
 			}
 		}
-		return float64(cpuTime(b) - used)
+		return float64(testenv.CPUTime(b) - used)
 	}
 
 	for _, mode := range modes[1:] {
@@ -150,13 +150,6 @@ func keysOf(n int) []string {
 		keys[i] = "orders-" + time.Duration(i).String()
 	}
 	return keys
-}
-
-// cpuTime returns the CPU time that this process has used.
-func cpuTime(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // BenchmarkHooks measures only the metrics and tracing code that runs during a lookup of one key, without the lookup itself.

@@ -6,8 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/server"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
@@ -118,8 +117,8 @@ func (s *Site) serve(t testing.TB, scenes []scene, changes ...func(*server.Confi
 
 	cfg.Clusters, cfg.DrainDelay, cfg.DefaultTimeout = clusters, 0, cfg.MaxTimeout
 	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
-	cfg.Auth.TokenFile = File(t, "oncall:"+OnCall+"\nbilling:"+Billing+"\n")
-	cfg.Auth.PolicyFile = File(t, `rules: [{callers: ["token:oncall"], prefixes: [""], topic-prefixes: [""]}, {callers: ["token:billing"], prefixes: [billing-]}]`)
+	cfg.Auth.TokenFile = testenv.File(t, "file", "oncall:"+OnCall+"\nbilling:"+Billing+"\n")
+	cfg.Auth.PolicyFile = testenv.File(t, "file", `rules: [{callers: ["token:oncall"], prefixes: [""], topic-prefixes: [""]}, {callers: ["token:billing"], prefixes: [billing-]}]`)
 	for _, change := range changes {
 		change(&cfg)
 	}
@@ -131,14 +130,6 @@ func (s *Site) serve(t testing.TB, scenes []scene, changes ...func(*server.Confi
 	go func() { stopped <- running.Run(t.Context()) }()
 	t.Cleanup(func() { require.NoError(t, <-stopped) })
 	s.URL = "http://" + running.HTTPAddr().String()
-}
-
-// File returns the path of a new file with this content.
-func File(t testing.TB, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "file")
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return path
 }
 
 // start starts the simulated brokers of one cluster, and returns a service for them. It waits until the connection pool
