@@ -52,7 +52,7 @@ func validLogin(mechanism string) func(*Config) {
 	case MechanismAWSMSKIAM:
 		return func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: mechanism, Sign: func(ctx context.Context, host string) (string, error) {
-				signer, err := mskiam.New(config.KafkaAWS{Region: "eu-west-1"}, slog.New(slog.DiscardHandler))
+				signer, err := mskiam.New(config.KafkaAWS{Region: "eu-west-1"}, nil, slog.New(slog.DiscardHandler))
 				if err != nil {
 					return "", err
 				}

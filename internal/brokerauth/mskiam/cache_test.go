@@ -131,7 +131,7 @@ func (source temporarySource) run(t *testing.T, test func(*testing.T, *issuer, *
 	t.Helper()
 	issuer := startIssuer(t, source.profile)
 	synctest.Test(t, func(t *testing.T) {
-		s, err := New(config.KafkaAWS{Profile: "kafka", RoleARN: source.role}, slog.New(slog.DiscardHandler))
+		s, err := New(config.KafkaAWS{Profile: "kafka", RoleARN: source.role}, nil, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
 		test(t, issuer, s)
 		time.Sleep(time.Minute) // lets a renewal in the background end

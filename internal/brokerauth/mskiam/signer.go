@@ -29,13 +29,9 @@ type Signer struct {
 // token may be empty.
 type RoleSecrets func() (secretKey, sessionToken string)
 
-// New returns a Signer. It reads the AWS config files, but doesn't request credentials yet.
-func New(settings config.KafkaAWS, logger *slog.Logger) (*Signer, error) {
-	return NewWithSecrets(settings, nil, logger)
-}
-
-// NewWithSecrets is like New, but also takes the secrets that are needed if settings.RoleAccessKeyID is set.
-func NewWithSecrets(settings config.KafkaAWS, secrets RoleSecrets, logger *slog.Logger) (*Signer, error) {
+// New returns a Signer. It reads the AWS config files, but doesn't request credentials yet. The secrets are needed only if
+// settings.RoleAccessKeyID is set.
+func New(settings config.KafkaAWS, secrets RoleSecrets, logger *slog.Logger) (*Signer, error) {
 	s := &Signer{region: settings.Region, credentials: &source{settings: settings, secrets: secrets, logger: logger}}
 	if _, err := s.credentials.config(context.Background(), settings.Region); err != nil {
 		return nil, err

@@ -71,7 +71,7 @@ func connect(t *testing.T, network *kafkatest.Network, addr string, settings con
 
 func newCluster(t *testing.T, network *kafkatest.Network, addr string, settings config.KafkaAWS) *pool.Cluster {
 	t.Helper()
-	signer, err := New(settings, slog.New(slog.DiscardHandler))
+	signer, err := New(settings, nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	cfg := pool.DefaultConfig()
 	cfg.Bootstrap, cfg.Dial, cfg.MaxConnectionsPerBroker = []string{addr}, network.DialContext, 1
