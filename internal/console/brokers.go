@@ -337,6 +337,8 @@ func (t *brokerTable) headline() string {
 	switch {
 	case n == 1 && len(t.Rows) == 1:
 		return "The only broker is up"
+	case n == 2 && len(t.Rows) == 2:
+		return "Both brokers are up"
 	case n == len(t.Rows):
 		return fmt.Sprintf("All %d brokers are up", n)
 	}

@@ -83,18 +83,22 @@ func (s *findScreen) headline(results []*result) headline {
 		}
 	}
 
-	all := s.Kind.count(len(results))
+	counted := s.Kind.count(len(results))
+	all := "All " + counted
+	if len(results) == 2 {
+		all = "Both " + s.Kind.Noun + "s"
+	}
 	switch {
 	case failed > 0:
-		return plainHeadline(fmt.Sprintf("%d of %s %s no known coordinator", failed, all, english.Form(failed, "has", "have")))
+		return plainHeadline(fmt.Sprintf("%d of %s %s no known coordinator", failed, counted, english.Form(failed, "has", "have")))
 	case troubled > 0:
-		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
 	case missing > 0:
-		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
+		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
 	case unchecked > 0:
-		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but coordsvc could not check %d", all, unchecked))
+		return plainHeadline(fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked))
 	default:
-		return plainHeadline("All " + all + " have a coordinator")
+		return plainHeadline(all + " have a coordinator")
 	}
 }
 

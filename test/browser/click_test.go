@@ -53,7 +53,7 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 
 			b.do(click(".clusters summary"))
 			b.follow(`.clusters [href*=gone]`, "No broker in gone is responding")
-			b.follow(`.links [href*=staging]`, "All 2 groups have a coordinator, but 1 does not exist")
+			b.follow(`.links [href*=staging]`, "Both groups have a coordinator, but 1 does not exist")
 			b.follow(`header .account button`, "Sign in")
 		})
 	}
