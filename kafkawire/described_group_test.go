@@ -141,8 +141,8 @@ func (g generator) fill(v reflect.Value) {
 	case kind == reflect.String:
 		v.SetString("skipped"[g.IntN(8):])
 	case kind == reflect.Struct:
-		for i := range v.NumField() {
-			g.fill(v.Field(i))
+		for _, field := range v.Fields() {
+			g.fill(field)
 		}
 	case kind == reflect.Array:
 		for i := range v.Len() {

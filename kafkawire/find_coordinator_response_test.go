@@ -42,7 +42,7 @@ func TestResponseWithFarMoreCoordinatorsThanKeysIsRejected(t *testing.T) {
 // Before v4, a FindCoordinator response doesn't contain the key, so DecodeSharing fills it in from the request's keys.
 func TestDecoderFillsInTheRequestedKeyInOldFindCoordinatorResponses(t *testing.T) {
 	row := Coordinator{NodeID: 1, Host: "b1", Port: 9092}
-	for v := Version(0); v < FirstBatched; v++ {
+	for v := range FirstBatched {
 		body, err := (&FindCoordinatorResponse{Coordinators: []Coordinator{row}}).Encode(nil, v)
 		require.NoError(t, err)
 		var got FindCoordinatorResponse

@@ -519,7 +519,7 @@ func TestFailedDialsCostNothing(t *testing.T) {
 				count := func() int { return r.network.Dials("broker-1:9092") }
 				var goroutines int
 				var heap uint64
-				for n := 0; n < 10; n++ {
+				for n := range 10 {
 					for end := count() + perRound; count() < end; {
 						r.ask(kafkawire.KeyTypeGroup, []string{"orders"})
 						time.Sleep(time.Second) // advances simulated time, which a call that fails at once doesn't do

@@ -47,7 +47,7 @@ func keysOfEveryType(t *testing.T, o operator) {
 	topics := []string{"__consumer_offsets"}
 
 	join := kmsg.NewPtrJoinGroupRequest() // this member never sends SyncGroup, so its group keeps rebalancing
-	join.Group, join.ProtocolType, join.InstanceID = "connect-cluster", "connect", kmsg.StringPtr("first")
+	join.Group, join.ProtocolType, join.InstanceID = "connect-cluster", "connect", new("first")
 	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis, join.Protocols = 60_000, 60_000, []kmsg.JoinGroupRequestProtocol{{Name: "default"}}
 	joined, err := join.RequestWith(t.Context(), client)
 	require.NoError(t, err)

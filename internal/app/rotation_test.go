@@ -218,11 +218,11 @@ func startRotation(t *testing.T, source credentialSource, first *secretVersion) 
 	}
 
 	var environ []string
-	for _, pair := range strings.Fields(settings) {
+	for pair := range strings.FieldsSeq(settings) {
 		path, value, _ := strings.Cut(pair, "=")
 		environ = append(environ, (&config.Setting{Path: path}).Env()+"="+r.expand(value))
 	}
-	for _, pair := range strings.Fields(source.env) {
+	for pair := range strings.FieldsSeq(source.env) {
 		name, value, _ := strings.Cut(pair, "=")
 		t.Setenv(name, r.expand(value))
 	}

@@ -65,7 +65,7 @@ func TestListRPCsLeaveMemoryForOtherExpensiveCalls(t *testing.T) {
 	for _, list := range []any{&coordsvcv1.ListKeysRequest{PageSize: 10_000}, new(coordsvcv1.ListPartitionsRequest)} {
 		s := sharesWith(115<<20, true)
 		causes := map[string]bool{}
-		for _, cluster := range strings.Split("abcdefgh", "") {
+		for cluster := range strings.SplitSeq("abcdefgh", "") {
 			var err error
 			for err == nil {
 				_, err = inspect(t, s, cluster, list, 0, 0)

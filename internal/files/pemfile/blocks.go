@@ -101,7 +101,7 @@ func (b *block) decode(body string) error {
 			b.encrypted = b.encrypted || strings.Contains(line, "ENCRYPTED")
 			continue
 		}
-		for _, part := range strings.Fields(line) {
+		for part := range strings.FieldsSeq(line) {
 			data.WriteString(part)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -113,9 +114,7 @@ func (s *Server) Sign(t testing.TB, claims, headers map[string]any) string {
 	}
 	options := &jose.SignerOptions{}
 	all := map[string]any{"kid": own.ID(), "typ": "JWT"}
-	for name, value := range headers {
-		all[name] = value
-	}
+	maps.Copy(all, headers)
 	for name, value := range all {
 		if value != nil {
 			options.WithHeader(jose.HeaderKey(name), value)

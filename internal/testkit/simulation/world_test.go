@@ -99,12 +99,10 @@ func (w *world) callAll() []*call {
 	for i, cp := range w.plan.calls {
 		c := &call{callPlan: cp, number: i}
 		calls[i] = c
-		w.callers.Add(1)
-		go func() {
-			defer w.callers.Done()
+		w.callers.Go(func() {
 			w.run(c)
 			w.add(func(t *tally) { t.calls++ })
-		}()
+		})
 	}
 	return calls
 }

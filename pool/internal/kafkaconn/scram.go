@@ -84,8 +84,7 @@ func (s *scramConversation) next(challenge []byte) ([]byte, bool, error) {
 // begin with the client's nonce and be longer, and the number of iterations must be between minIterations and
 // maxIterations.
 func (s *scramConversation) checkServerFirst(message string) error {
-	fields := strings.Split(message, ",")
-	for _, field := range fields {
+	for field := range strings.SplitSeq(message, ",") {
 		name, value, _ := strings.Cut(field, "=")
 		switch name {
 		case "r":
