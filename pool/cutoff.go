@@ -79,20 +79,21 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 }
 
 // setCutOff marks b as cut off, or ends the mark. If Kafka lists the address again, it may belong to a replacement, while
-// the open connections still lead to the old machine. So the mark ends together with those connections. A mark that keeps
-// coming back stays for reconnectPause, because it would otherwise cause a flood of logins. The caller holds c.mu.
+// the open connections still lead to the old machine. So setCutOff closes them. If it has done so recently, it leaves that
+// to a later call, because a mark that comes and goes would otherwise cause a flood of logins. The caller holds c.mu.
 func (c *Cluster) setCutOff(b *broker, cutOff bool) {
-	ends := b.cutOff && !cutOff
-	if ends && b.open() > 0 {
-		now := c.clock.now()
-		if now < b.reconnectAfter {
-			return
-		}
-		b.reconnectAfter = now + int64(reconnectPause)
+	b.cutOff = cutOff
+	if cutOff {
+		b.mayBeReplaced = true
+		return
+	}
+
+	if b.mayBeReplaced && c.clock.now() >= b.reconnectAfter {
+		b.mayBeReplaced = false
+		b.reconnectAfter = c.clock.now() + int64(reconnectPause)
 		c.retireConnections(b)
 		c.wake()
 	}
-	b.cutOff = cutOff
 }
 
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.

@@ -177,6 +177,30 @@ func TestCutOffBrokerThatReturnsCostsOneConnection(t *testing.T) {
 	})
 }
 
+func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.T) {
+	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
+		rankOfThird := func(marks ...bool) int {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			b := c.byAddr[stubs[2].Addr()]
+			for _, cutOff := range marks {
+				c.setCutOff(b, cutOff)
+			}
+			return c.rank(b, &Want{}, c.clock.now())
+		}
+		formCluster(stubs[:3]...)
+		time.Sleep(noticeWithin)
+		require.Equal(t, rankServing, rankOfThird())
+
+		require.Equal(t, rankMayBeReplaced, rankOfThird(true, false), "worse than a healthy broker, but better than one that is cut off")
+
+		retired := c.Stats().Retired["reset"]
+		time.Sleep(reconnectPause + noticeWithin)
+		require.Equal(t, rankServing, rankOfThird())
+		require.Greater(t, c.Stats().Retired["reset"], retired)
+	})
+}
+
 // Brokers 1 and 2 disagree about broker 3, so nearly every Metadata response sets or ends the mark.
 func TestMarkThatComesAndGoesCausesNoFloodOfLogins(t *testing.T) {
 	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {

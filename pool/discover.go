@@ -344,7 +344,7 @@ func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
 
 	// While no discovered broker works, lookups go to the bootstrap addresses, so their applied offsets still matter.
 	works := func(b *broker) bool { return keptBrokers[b] && b.health.connected }
-	usesBootstrap := keptBrokers != nil && !slices.ContainsFunc(c.brokers, works)
+	usesBootstrap := !slices.ContainsFunc(c.brokers, works)
 
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {
 		if keptBrokers[b] {

@@ -413,6 +413,20 @@ func TestRoundAndRefreshShareTheOnlyConnectionOfABroker(t *testing.T) {
 	})
 }
 
+func TestRefreshesGoOnWhileARoundIsStuck(t *testing.T) {
+	withKRaft(t, kraftOptions{brokers: 4}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(time.Minute)
+		endTurn := k.takeTurn()
+		defer endTurn()
+
+		k.stubs[3].Down()
+		formCluster(k.stubs[:3]...)
+		time.Sleep(noticeWithin)
+
+		require.Equal(t, 3, k.Known())
+	})
+}
+
 func TestRoundDoesNotWaitForABrokerThatIsStillBeingDialedOrIsHung(t *testing.T) {
 	for _, isHung := range []bool{false, true} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
