@@ -55,7 +55,7 @@ type broker struct {
 	agreesWith       *sharedList                // b.lastBrokerList, but comparable by pointer; nil if it lacks b.addr
 	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
-	mayBeReplaced    bool                       // the connections are from before b.cutOff ended, see [Cluster.setCutOff]
+	mayBeReplaced    bool                       // b is cut off, or its connections are from that time, see [Cluster.setCutOff]
 	reconnectAfter   int64                      // when [Cluster.setCutOff] may close the connections again
 	progress         progress                   // whether the broker keeps applying metadata, see stale.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id

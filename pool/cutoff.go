@@ -56,8 +56,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	}
 
 	c.setCutOff(from, from.isOmittedFrom(from.peerList.list))
-	hasOldMetadata := from.cutOff || from.progress.stale
-	if hasOldMetadata && unchanged { // a stale list must not make newer brokers look cut off
+	hasOldMetadata := from.mayBeReplaced || from.progress.stale // mayBeReplaced is also set while it is cut off
+	if hasOldMetadata && unchanged {                            // a stale list must not make newer brokers look cut off
 		c.publishCutOff()
 		return
 	}
@@ -69,7 +69,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 			continue
 		}
 		omitted := !agrees && b.isOmittedFrom(list)
-		mayClear := !from.cutOff || b.peerList.broker == nil || b.peerList.broker == from
+		mayClear := !from.mayBeReplaced || b.peerList.broker == nil || b.peerList.broker == from
 		if omitted || mayClear {
 			b.peerList = peerList{from, list}
 			c.setCutOff(b, omitted)

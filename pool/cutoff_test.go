@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 	"net"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -198,6 +199,22 @@ func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.
 		time.Sleep(reconnectPause + noticeWithin)
 		require.Equal(t, rankServing, rankOfThird())
 		require.Greater(t, c.Stats().Retired["reset"], retired)
+	})
+}
+
+// The old machine has missed that broker 4 has joined.
+func TestOldConnectionsDoNotMakeANewBrokerLookCutOff(t *testing.T) {
+	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
+		c.mu.Lock()
+		c.byAddr[stubs[2].Addr()].reconnectAfter = c.clock.now() + int64(time.Hour)
+		c.mu.Unlock()
+
+		all := []kafkawire.MetadataBroker{stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker()}
+		for _, i := range []int{0, 1, 3} {
+			stubs[i].SetBrokers(all...)
+		}
+
+		require.Never(t, func() bool { return slices.Contains(c.CutOff(), stubs[3].Addr()) }, time.Minute, 100*time.Millisecond)
 	})
 }
 
