@@ -343,8 +343,9 @@ func (c *Cluster) keepOnly(keptBrokers map[*broker]bool) {
 	c.discovered = len(keptBrokers)
 
 	// While no discovered broker works, lookups go to the bootstrap addresses, so their applied offsets still matter.
+	// But when the pool starts over, they may lead to another cluster.
 	works := func(b *broker) bool { return keptBrokers[b] && b.health.connected }
-	usesBootstrap := !slices.ContainsFunc(c.brokers, works)
+	usesBootstrap := keptBrokers != nil && !slices.ContainsFunc(c.brokers, works)
 
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {
 		if keptBrokers[b] {

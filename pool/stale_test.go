@@ -308,6 +308,21 @@ func TestBootstrapAddressIsNoLongerStaleOnceTheAdvertisedAddressesWork(t *testin
 	})
 }
 
+func TestNoBrokerIsStaleAfterThePoolHasStartedOver(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(staleWithin)
+		require.NotEmpty(t, k.CutOff())
+
+		for _, stub := range k.stubs {
+			stub.Down()
+		}
+		time.Sleep(2 * rebootstrapAfter)
+
+		require.Empty(t, k.CutOff())
+	})
+}
+
 func TestPoolWarnsOnceAboutAStaleBroker(t *testing.T) {
 	var log testenv.Buffer
 	logging := func(cfg *Config) { cfg.Logger = slog.New(slog.NewTextHandler(&log, nil)) }
