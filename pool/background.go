@@ -36,9 +36,9 @@ func (c *Cluster) Start() {
 		if c.closed {
 			return
 		}
+		c.offsetsDue = c.clock.now() + int64(offsetsInterval)
 		c.work.Add(1)
 		go c.maintain()
-		c.work.Go(c.watchOffsets)
 
 		if c.cfg.DiscoverBrokers {
 			c.work.Go(c.visitBootstrap)
@@ -82,7 +82,8 @@ func (c *Cluster) maintain() {
 // MaxIdleTime, so that pings keep one connection to each broker open.
 func (c *Cluster) pingEvery() time.Duration { return min(pingInterval, c.cfg.MaxIdleTime/2) }
 
-// startDueWork starts the refreshes, address checks, dials and pings that are due. It returns when to call it again.
+// startDueWork starts the rounds of stale.go, refreshes, address checks, dials and pings that are due. It returns when to
+// call it again.
 func (c *Cluster) startDueWork() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,6 +96,7 @@ func (c *Cluster) startDueWork() int64 {
 	if why := c.discovery.rebootstrapReason; why != "" {
 		c.rebootstrap(why)
 	}
+	next = min(next, c.startRoundIfDue(now))
 	refreshing := false
 	if c.cfg.DiscoverBrokers {
 		var due int64
@@ -137,18 +139,6 @@ func (c *Cluster) startDueWork() int64 {
 
 	c.serveQueue() // a backoff may have ended, or a broker may have stopped responding
 	return next
-}
-
-// takeTurn keeps a Metadata refresh and a round of stale.go from overlapping, because they would need a second connection
-// to a broker that is otherwise idle. It waits no longer than lateAfter, so that a hung broker can't hold up the other
-// task. The caller must call end when it is done.
-func (c *Cluster) takeTurn() (end func()) {
-	select {
-	case c.turn <- struct{}{}:
-		return func() { <-c.turn }
-	case <-time.After(lateAfter):
-		return func() {}
-	}
 }
 
 // dialIfUnconnected dials one broker if the pool has no open connection at all. It doesn't dial while

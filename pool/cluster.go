@@ -21,7 +21,6 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		clock:     clock{time.Now()},
 		wakeup:    make(chan struct{}, 1),
 		givingWay: make(chan struct{}, maxGivingWay),
-		turn:      make(chan struct{}, 1),
 		open:      make(map[*conn]struct{}),
 		byAddr:    make(map[string]*broker),
 		departed:  make(map[int32]departure),

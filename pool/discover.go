@@ -47,9 +47,6 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 // refresh asks a broker for Metadata, updates the pool's brokers, and schedules the next refresh.
 func (c *Cluster) refresh() {
 	defer c.work.Done()
-	endTurn := c.takeTurn()
-	defer endTurn()
-
 	c.mu.Lock()
 	d := &c.discovery
 	avoid := slices.Clone(d.askedAddrs)

@@ -35,24 +35,37 @@ func (c *Cluster) mayBeStale(b *broker) bool {
 	return b.progress.stale || c.hasStaleBroker && c.isFallback(b)
 }
 
-// watchOffsets marks the stale brokers until the pool is closed.
-func (c *Cluster) watchOffsets() {
-	for {
-		select {
-		case <-c.base.Done():
-			return
-		case <-time.After(offsetsInterval):
-			c.compareOffsets(c.readOffsets())
-		}
+// startRoundIfDue starts a round if one is due, and returns when to call it again. The caller holds c.mu.
+//
+// A round and a Metadata refresh take turns, because together they would need a second connection to a broker that is
+// otherwise idle. Neither waits longer than lateAfter, so that a hung broker can't hold up both.
+func (c *Cluster) startRoundIfDue(now int64) int64 {
+	if now < c.offsetsDue {
+		return c.offsetsDue
 	}
+	if latest := c.offsetsDue + int64(lateAfter); c.discovery.running && now < latest {
+		return latest // the refresh wakes this goroutine when it ends
+	}
+
+	c.discovery.due = max(c.discovery.due, now+int64(lateAfter))
+	c.offsetsDue = math.MaxInt64
+	c.work.Go(c.runRound)
+	return c.offsetsDue
+}
+
+// runRound marks the stale brokers, and schedules the next round.
+func (c *Cluster) runRound() {
+	c.compareOffsets(c.readOffsets())
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.offsetsDue = c.clock.now() + int64(offsetsInterval)
+	c.wake()
 }
 
 // readOffsets returns the applied offsets of the brokers that respond. It leaves out the brokers that seem to be hung,
 // because they would delay the round.
 func (c *Cluster) readOffsets() map[*broker]int64 {
-	endTurn := c.takeTurn()
-	defer endTurn()
-
 	offsets := map[*broker]int64{}
 	var reading sync.WaitGroup
 

@@ -428,17 +428,16 @@ func TestRoundAndRefreshShareTheOnlyConnectionOfABroker(t *testing.T) {
 	})
 }
 
-func TestRefreshesGoOnWhileARoundIsStuck(t *testing.T) {
-	withKRaft(t, kraftOptions{brokers: 4}, func(t *testing.T, k *kraftCluster) {
-		time.Sleep(time.Minute)
-		endTurn := k.takeTurn()
-		defer endTurn()
+func TestRoundsGoOnWhileARefreshIsStuck(t *testing.T) {
+	withKRaft(t, kraftOptions{adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
+		k.mu.Lock()
+		k.discovery.running = true // without discovery, nothing ends this refresh
+		k.mu.Unlock()
 
-		k.stubs[3].Down()
-		formCluster(k.stubs[:3]...)
-		time.Sleep(noticeWithin)
+		k.stall()
+		time.Sleep(staleWithin)
 
-		require.Equal(t, 3, k.Known())
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
 	})
 }
 

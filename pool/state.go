@@ -39,7 +39,6 @@ type Cluster struct {
 	start  sync.Once
 
 	givingWay chan struct{} // a semaphore that limits the callers in [Cluster.giveWay]
-	turn      chan struct{} // the semaphore of [Cluster.takeTurn]
 
 	// mu guards the fields below, and the fields of each broker that are marked "Under mu". Nobody waits for the network
 	// while holding mu.
@@ -64,6 +63,7 @@ type Cluster struct {
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
 	replacedSilentAt int64 // when the pool last replaced a connection that got no responses, see alive.go
+	offsetsDue       int64 // when the next round of stale.go is due, or math.MaxInt64 during a round
 	hasStaleBroker   bool  // a discovered broker is stale; [Cluster.publishCutOff] keeps this up to date
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
