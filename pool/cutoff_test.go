@@ -167,14 +167,18 @@ func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
 	})
 }
 
-func TestCutOffBrokerThatReturnsCostsOneConnection(t *testing.T) {
+func TestPoolReconnectsOnlyOnceToACutOffBrokerThatReturns(t *testing.T) {
 	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
-		accepted := stubs[2].Accepted()
-		formCluster(stubs[:3]...)
-		time.Sleep(10 * time.Minute)
+		require.Zero(t, c.Stats().Retired["reset"])
 
+		formCluster(stubs[:3]...)
+		time.Sleep(noticeWithin)
 		require.Empty(t, c.CutOff())
-		require.Equal(t, accepted+1, stubs[2].Accepted())
+		closed := c.Stats().Retired["reset"]
+		require.Positive(t, closed)
+
+		time.Sleep(10 * time.Minute)
+		require.Equal(t, closed, c.Stats().Retired["reset"])
 	})
 }
 
@@ -193,7 +197,7 @@ func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.
 		time.Sleep(noticeWithin)
 		require.Equal(t, rankServing, rankOfThird())
 
-		require.Equal(t, rankMayBeReplaced, rankOfThird(true, false), "worse than a healthy broker, but better than one that is cut off")
+		require.Equal(t, rankMayBeReplaced, rankOfThird(true, false), "worse than a healthy broker, but better than a cut-off broker")
 
 		retired := c.Stats().Retired["reset"]
 		time.Sleep(reconnectPause + noticeWithin)
