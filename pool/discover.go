@@ -37,6 +37,8 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 		return false, now + int64(refreshInterval) // the refresh wakes this goroutine when it ends
 	case now < d.due:
 		return false, d.due
+	case now < d.pausedUntil:
+		return false, d.pausedUntil
 	}
 	d.running, d.begun = true, now
 	c.work.Add(1)

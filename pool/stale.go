@@ -47,7 +47,7 @@ func (c *Cluster) startRoundIfDue(now int64) int64 {
 		return latest // the refresh wakes this goroutine when it ends
 	}
 
-	c.discovery.due = max(c.discovery.due, now+int64(lateAfter))
+	c.discovery.pausedUntil = now + int64(lateAfter)
 	c.offsetsDue = math.MaxInt64
 	c.work.Go(c.runRound)
 	return c.offsetsDue
@@ -59,6 +59,7 @@ func (c *Cluster) runRound() {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.discovery.pausedUntil = 0
 	c.offsetsDue = c.clock.now() + int64(offsetsInterval)
 	c.wake()
 }

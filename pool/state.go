@@ -83,6 +83,7 @@ func (c *Cluster) wake() {
 type discovery struct {
 	running          bool
 	due              int64
+	pausedUntil      int64 // until when a refresh waits for a round of stale.go, see [Cluster.startRoundIfDue]
 	begun            int64 // when the last refresh began
 	appliedAt        int64 // when the pool last used a Metadata response
 	failures         int
