@@ -703,6 +703,7 @@ func TestConnectionIsClosedAfterMaxIdleTimeOrMaxLifetime(t *testing.T) {
 			time.Sleep(time.Minute)
 		}
 		require.InDelta(t, 57, time.Since(begin).Minutes(), 5)
+		acquire(t, c).Release() // if the connection expired while it was lent, nothing has replaced it yet
 		require.Equal(t, 3, stub.Accepted())
 	})
 }
