@@ -65,7 +65,8 @@ func (c *Cluster) refresh() {
 	defer c.mu.Unlock()
 	now := c.clock.now()
 	d.running = false
-	if len(d.askedAddrs) >= c.discovered-1 {
+	hasRunOut := slices.Contains(d.askedAddrs, asked) // the pool may reach fewer addresses than it has discovered
+	if hasRunOut || len(d.askedAddrs) >= c.discovered-1 {
 		d.askedAddrs = nil
 	}
 	d.askedAddrs = append(d.askedAddrs, asked)

@@ -233,16 +233,18 @@ func (c *Cluster) exhausted(what error) error {
 // The ranks order the brokers from best to worst. Among the connected brokers that suit a caller's [Want], the pool uses
 // only those with the best rank. If their connections are all busy, the caller waits rather than getting a worse broker.
 const (
-	rankServing       = iota // Metadata lists the broker, or no broker has been discovered
-	rankCallerAvoids         // the caller has asked to avoid the broker, in [Want.Avoid]
-	rankFallback             // a bootstrap address that Metadata does not list
-	rankMayBeReplaced        // the broker is no longer cut off, but its connections may still lead to an old machine
-	rankCutOff               // the broker still responds, but it is cut off or stale
-	rankAvoided              // the pool itself avoids the broker, see [health.avoid]
-	rankNone                 // worse than any broker; a search starts with this rank
+	rankServing              = iota // Metadata lists the broker, or no broker has been discovered
+	rankCallerAvoids                // the caller has asked to avoid the broker, in [Want.Avoid]
+	rankFallback                    // a bootstrap address that Metadata does not list
+	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid
+	rankMayBeReplaced               // the broker is no longer cut off, but its connections may still lead to an old machine
+	rankCutOff                      // the broker still responds, but it is cut off or stale
+	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
+	rankNone                        // worse than any broker; a search starts with this rank
 )
 
 func (c *Cluster) rank(b *broker, want *Want, now int64) int {
+	callerAvoids := slices.Contains(want.Avoid, b.addr)
 	switch {
 	case b.health.avoid(now):
 		return rankAvoided
@@ -250,7 +252,9 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 		return rankCutOff
 	case b.mayBeReplaced:
 		return rankMayBeReplaced
-	case slices.Contains(want.Avoid, b.addr):
+	case callerAvoids && c.isFallback(b):
+		return rankCallerAvoidsFallback
+	case callerAvoids:
 		return rankCallerAvoids
 	case c.isFallback(b):
 		return rankFallback
