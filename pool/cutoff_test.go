@@ -157,13 +157,13 @@ func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
 		time.Sleep(time.Second)
 		require.Zero(t, old.Open())
 
+		// Spread the lookups over time, because at any one instant, [Cluster.sweep] may hold the replacement's connections.
 		for range 30 {
-			lease := acquire(t, c)
-			_, err = lookup(t.Context(), lease, "orders")
+			_, err = acquireAndLookup(t.Context(), c, "orders")
 			require.NoError(t, err)
-			lease.Release()
+			time.Sleep(10 * time.Millisecond)
 		}
-		require.Positive(t, replacement.Count(kafkawire.APIKeyFindCoordinator))
+		require.GreaterOrEqual(t, replacement.Count(kafkawire.APIKeyFindCoordinator), 5, "the replacement gets about a third")
 	})
 }
 
