@@ -18,11 +18,7 @@ import (
 var keys = func() (keys [partitions]string) {
 	for letter := range int32(partitions) {
 		key := "key-" + string('a'+letter)
-		var hash int32 // Java's String.hashCode
-		for _, char := range key {
-			hash = 31*hash + char
-		}
-		keys[max(hash, -hash)%partitions] = key
+		keys[kafkatest.PartitionOf(key, partitions)] = key
 	}
 	return keys
 }()

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -65,11 +66,7 @@ func (t truth) partition(keyType kafkawire.KeyType, key string) int {
 	if !t.usesKafkaHash {
 		return int(hash(keyType, key) >> 32 % uint64(n)) // the hash's lowest bit correlates with Java's hash, so use the high bits
 	}
-	var h int32 // Java's String.hashCode, for ASCII
-	for _, c := range []byte(key) {
-		h = 31*h + int32(c)
-	}
-	return int(max(h, -h)) % n // no key here hashes to MinInt32, which can't be negated
+	return kafkatest.PartitionOf(key, n)
 }
 
 // at returns which broker, if any, led the key's partition at the given time.
