@@ -1,0 +1,29 @@
+// Package singlefault checks that no fault of a single broker makes a lookup fail or name a wrong coordinator, on any
+// route from coordsvc to the cluster. It runs the real service against stub brokers in simulated time.
+//
+//	routes_test.go       the ways in which coordsvc can reach the brokers
+//	faults_test.go       what can happen to a broker
+//	limits_test.go       the exceptions, each with the sentence of the manual that admits it
+//	cluster_test.go      the simulated cluster, which knows the true coordinators
+//	machine_test.go      one simulated broker
+//	trial_test.go        runs one cell, and checks each call
+//	singlefault_test.go  chooses the cells
+//
+// A cell is one combination of a route, a fault, the faulty broker, a Kafka version and a load. "go test" runs a sample
+// of the cells, and "make test-full-size" runs them all.
+//
+// # What is checked
+//
+//   - No lookup fails.
+//   - From 30 seconds after a fault has begun or ended, a result names the true coordinator or has a warning.
+//   - From 30 seconds after a fault has ended, no result has a warning, and the service sends about as many requests and
+//     opens about as many connections as before the fault.
+//
+// # Trying more
+//
+//	go test ./internal/testkit/singlefault -seed=2        another sample
+//	go test ./internal/testkit/singlefault -brokers=150   a larger cluster
+//
+// The seed also determines each cell's cluster size, round-trip times and use of SASL. It doesn't determine goroutine
+// scheduling or the pool's jitter, so repeat a failed cell with -run and -count.
+package singlefault

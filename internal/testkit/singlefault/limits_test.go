@@ -1,0 +1,102 @@
+package singlefault
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// A limit is an exception that the manual admits. Don't add one just to make a cell pass: first show that the pool can't
+// do better, and tell users the way out.
+type limit struct {
+	page      string
+	says      string
+	allows    violation
+	faults    []string
+	appliesTo func(cell) bool
+}
+
+var limits = []limit{
+	{
+		page:      "rest.md",
+		says:      "for clusters with ZooKeeper, whose brokers don't report what they have applied",
+		allows:    wrongResult,
+		faults:    []string{"stale"},
+		appliesTo: func(c cell) bool { return c.release == withZooKeeper },
+	},
+	{
+		page:      "operations.md",
+		says:      "If that broker is cut off or stale, results are wrong without a warning",
+		allows:    wrongResult,
+		faults:    []string{"cut off", "replaced", "stale"},
+		appliesTo: cell.hitsOnlyAdvertisedAddress,
+	},
+	{
+		page:      "operations.md",
+		says:      "if it can't find a coordinator, the lookup fails",
+		allows:    failedLookup,
+		faults:    []string{"not available", "loading"},
+		appliesTo: cell.hitsOnlyAdvertisedAddress,
+	},
+	{
+		page:      "operations.md",
+		says:      "no time is guaranteed, and until then results are wrong without a warning",
+		allows:    wrongResult,
+		faults:    []string{"cut off", "replaced"},
+		appliesTo: cell.hasOnlyBalancer,
+	},
+	{
+		page:      "operations.md",
+		says:      "A stale broker stays unnoticed",
+		allows:    wrongResult,
+		faults:    []string{"stale"},
+		appliesTo: cell.hasOnlyBalancer,
+	},
+	{
+		page:      "operations.md",
+		says:      "Lookups can also fail for as long as the load balancer sends connections to a faulty broker, or keeps them open",
+		allows:    failedLookup,
+		faults:    []string{"frozen", "slow", "resets", "resets lookups", "not available", "loading", "login refused"},
+		appliesTo: cell.hasOnlyBalancer,
+	},
+	{
+		// With one key per request, a large call takes all connections to the address, so the pool can't open another.
+		page:      "operations.md",
+		says:      "a large call can time out if a firewall has dropped the connections",
+		allows:    failedLookup,
+		faults:    []string{"connections dropped"},
+		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.release == withZooKeeper && c.load == bulk },
+	},
+}
+
+func (c cell) allows(v violation) bool {
+	return slices.ContainsFunc(limits, func(l limit) bool {
+		return l.allows == v && c.hasFault(l.faults...) && l.appliesTo(c)
+	})
+}
+
+func (c cell) hasOnlyBalancer() bool {
+	usesAdvertised := !c.route.noDiscovery && len(c.reachableNodes()) > 0
+	return slices.Equal(c.route.bootstrap, balancer) && !usesAdvertised
+}
+
+// hitsOnlyAdvertisedAddress reports whether the faulty broker is the only one whose advertised address works.
+func (c cell) hitsOnlyAdvertisedAddress() bool {
+	return slices.Equal(c.reachableNodes(), []int32{c.node})
+}
+
+func (c cell) reachableNodes() []int32 {
+	return slices.DeleteFunc(slices.Clone(faultyNodes), c.route.isBlocked)
+}
+
+func TestManualAdmitsEveryLimit(t *testing.T) {
+	for _, l := range limits {
+		page, err := os.ReadFile("../../../docs/" + l.page)
+		require.NoError(t, err)
+		assert.True(t, strings.Contains(string(page), l.says), "%s doesn't say %q", l.page, l.says)
+	}
+}
