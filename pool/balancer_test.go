@@ -69,19 +69,50 @@ func TestPoolKeepsItsConnectionThroughALoadBalancerWhileTheBrokersAgree(t *testi
 	})
 }
 
-// A visit can see that a broker has left before the pool's own connection does.
-func TestRestartsBehindALoadBalancerCostAtMostOneLoginEach(t *testing.T) {
+// A visit sees that a broker has left before the pool's own connection does, because that connection's broker is slow.
+func TestRestartBehindALoadBalancerCostsOneReconnect(t *testing.T) {
 	behindBalancer(t, func(t *testing.T, b *balancedCluster) {
-		const restarts = 10
 		dials := b.Stats().Dials["ok"]
 
-		for range restarts {
-			formCluster(b.stubs[:2]...)
-			time.Sleep(3 * visitEvery)
-			formCluster(b.stubs[:3]...)
-			time.Sleep(visitEvery)
-		}
+		formCluster(b.stubs[:2]...)
+		b.stubs[0].SetBrokers(b.stubs[0].Broker(), b.stubs[1].Broker(), b.stubs[2].Broker())
+		time.Sleep(5 * visitEvery)
+		formCluster(b.stubs[:3]...)
+		time.Sleep(5 * visitEvery)
 
-		require.LessOrEqual(t, b.Stats().Dials["ok"]-dials, int64(restarts))
+		require.Equal(t, dials+1, b.Stats().Dials["ok"])
+	})
+}
+
+// In each case, the visits reach a broker whose list lacks broker 3.
+func TestPoolReconnectsThroughALoadBalancerOnlyForANewerList(t *testing.T) {
+	for name, c := range map[string]struct {
+		ours, visited int64
+		reconnects    int64
+	}{
+		"our broker is cut off":        {ours: 100, visited: 200, reconnects: 1},
+		"the visited broker is stale":  {ours: 200, visited: 100, reconnects: 0},
+		"the visit shows us no offset": {ours: 200, visited: -1, reconnects: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			behindBalancer(t, func(t *testing.T, b *balancedCluster) {
+				reportOffset(b.stubs[0], c.ours)
+				reportOffset(b.stubs[1], c.visited)
+				time.Sleep(2 * offsetsInterval)
+
+				b.stubs[1].SetBrokers(b.stubs[0].Broker(), b.stubs[1].Broker())
+				time.Sleep(5 * visitEvery)
+
+				require.Equal(t, c.reconnects, b.Stats().Retired["reset"])
+			})
+		})
+	}
+}
+
+func reportOffset(stub *kafkatest.Stub, offset int64) {
+	stub.On(kafkawire.APIKeyAPIVersions, func(r *kafkatest.Request) {
+		resp := r.DefaultAnswer().(*kafkawire.APIVersionsResponse)
+		resp.FinalizedFeaturesEpoch = offset
+		r.Reply(resp)
 	})
 }

@@ -26,6 +26,10 @@ type Versions struct {
 	// or later". It is "" if no release matches.
 	Release string
 
+	// AppliedOffset is the offset of the metadata that a KRaft broker had applied when it responded. It is 0 or less if the
+	// broker reported none, and means something else with ZooKeeper.
+	AppliedOffset int64
+
 	// APIVersions is the version of the ApiVersions request that the broker responded to. It is -1 if the broker is treated
 	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
@@ -63,6 +67,7 @@ func newVersions(list *kafkawire.APIVersionsResponse, responseVersion kafkawire.
 	v.saslHandshake = v.Common(kafkawire.APIKeySaslHandshake)
 	v.saslAuthenticate = v.Common(kafkawire.APIKeySaslAuthenticate)
 	v.Release = v.release()
+	v.AppliedOffset = list.FinalizedFeaturesEpoch
 	return v
 }
 
