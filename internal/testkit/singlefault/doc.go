@@ -1,5 +1,5 @@
-// Package singlefault checks that no fault of a single broker makes a lookup fail or name a wrong coordinator, on any
-// route from coordsvc to the cluster. It runs the real service against stub brokers in simulated time.
+// Package singlefault checks that lookups survive each fault of a single broker, on each route from coordsvc to the
+// cluster, within the limits that the manual names. It runs the real service against stub brokers in simulated time.
 //
 //	routes_test.go       the ways in which coordsvc can reach the brokers
 //	faults_test.go       what can happen to a broker

@@ -46,27 +46,36 @@ var limits = []limit{
 		page:      "operations.md",
 		says:      "no time is guaranteed, and until then results are wrong without a warning",
 		allows:    wrongResult,
-		faults:    []string{"cut off", "replaced"},
-		appliesTo: cell.hasOnlyBalancer,
+		faults:    []string{"cut off"},
+		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && !c.route.noDiscovery },
 	},
 	{
 		page:      "operations.md",
-		says:      "A stale broker stays unnoticed",
+		says:      "Without discovery, a cut-off broker stays unnoticed too",
 		allows:    wrongResult,
-		faults:    []string{"stale"},
-		appliesTo: cell.hasOnlyBalancer,
+		faults:    []string{"cut off"},
+		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.route.noDiscovery },
 	},
 	{
 		page:      "operations.md",
-		says:      "Lookups can also fail for as long as the load balancer sends connections to a faulty broker, or keeps them open",
+		says:      "A stale broker stays unnoticed, and so does an old machine once its replacement has registered",
+		allows:    wrongResult,
+		faults:    []string{"stale", "replaced"},
+		appliesTo: cell.hasOnlyBalancer,
+	},
+	{
+		// Some of these faults rarely fail a lookup, but the load balancer may choose the same broker any number of times.
+		page:      "operations.md",
+		says:      "Lookups can fail for as long as the load balancer connects coordsvc to a faulty broker",
 		allows:    failedLookup,
 		faults:    []string{"frozen", "slow", "resets", "resets lookups", "not available", "loading", "login refused"},
 		appliesTo: cell.hasOnlyBalancer,
 	},
 	{
-		// With one key per request, a large call takes all connections to the address, so the pool can't open another.
+		// With one key per request, a large call takes all connections to the address, so pool.max-connections-per-broker
+		// forbids a new one.
 		page:      "operations.md",
-		says:      "a large call can time out if a firewall has dropped the connections",
+		says:      "a large call can also time out if a firewall has dropped all connections",
 		allows:    failedLookup,
 		faults:    []string{"connections dropped"},
 		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.release == withZooKeeper && c.load == bulk },

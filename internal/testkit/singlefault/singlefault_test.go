@@ -44,7 +44,7 @@ var (
 	bulk   = load{name: "bulk", keys: 500, every: 5 * time.Second}
 )
 
-// faultyNodes are the brokers that take turns at being faulty. No route tells the further brokers apart from the last.
+// faultyNodes are the brokers that take turns at being faulty. Any further brokers have no bootstrap address.
 var faultyNodes = []int32{1, 2, 3}
 
 // A cell is one combination to test.

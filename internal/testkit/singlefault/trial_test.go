@@ -33,7 +33,7 @@ const (
 type phase struct {
 	name      string
 	began     time.Time
-	isHealthy bool
+	isHealthy bool // there has been no fault for noticeWithin, so no limit applies
 }
 
 // A trial is one run of a cell.
@@ -45,6 +45,7 @@ type trial struct {
 	mu         sync.Mutex
 	phase      phase
 	violations map[violation][]string
+	excused    map[violation][]string // the violations that a limit allows
 }
 
 func runTrial(t *testing.T, c cell) {
@@ -53,17 +54,16 @@ func runTrial(t *testing.T, c cell) {
 	// With the short time, unused connections expire before the fault, as in an instance that has run for a while.
 	maxIdleTime := pick(random, 20*time.Second, pool.DefaultConfig().MaxIdleTime)
 
-	r := &trial{cell: c, cluster: newCluster(t, c, random), violations: map[violation][]string{}}
+	r := &trial{cell: c, violations: map[violation][]string{}, excused: map[violation][]string{}}
+	r.cluster = newCluster(t, c, random)
 	r.service = startService(t, r.cluster, maxIdleTime)
 	r.run(warmUp)
 
 	for v, cases := range r.violations {
-		report := fmt.Sprintf("%s, %d times with %d brokers; the first was %s", v, len(cases), r.cluster.size, cases[0])
-		if c.allows(v) {
-			t.Log("a known limit:", report)
-		} else {
-			t.Error(report)
-		}
+		t.Errorf("%s, %d times with %d brokers; the first was %s", v, len(cases), r.cluster.size, cases[0])
+	}
+	for v, cases := range r.excused {
+		t.Logf("a known limit: %s, %d times; the first was %s", v, len(cases), cases[0])
 	}
 }
 
@@ -106,8 +106,10 @@ func (r *trial) run(warmUp time.Duration) {
 	r.enter(phase{name: "the fault began"})
 	r.fault.run(r.cluster, r.cluster.machine(r.node))
 
-	r.enter(phase{name: "the fault ended", isHealthy: true})
+	r.enter(phase{name: "the fault ended"})
 	time.Sleep(noticeWithin)
+
+	r.enter(phase{name: "the time to recover ended", isHealthy: true})
 	if after := r.measureTraffic(); after.exceeds(before) {
 		r.violate(extraTraffic, fmt.Sprintf("%+v instead of %+v", after, before))
 	}
@@ -151,7 +153,7 @@ func (r *trial) call(n int) {
 		keys[i] = fmt.Sprint("group-", n+i)
 	}
 	p := r.currentPhase()
-	isSettled := time.Since(p.began) > noticeWithin
+	isSettled := p.isHealthy || time.Since(p.began) > noticeWithin
 
 	before := r.cluster.truth()
 	resp, err := r.service.FindCoordinators(context.Background(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
@@ -175,7 +177,7 @@ func (r *trial) call(n int) {
 			r.violate(failedLookup, result.GetError().GetMessage())
 		case isSettled && !isRight && warning == "":
 			r.violate(wrongResult, fmt.Sprintf("%s named broker %d", result.GetAnsweredBy(), node))
-		case isSettled && isStillHealthy && warning != "":
+		case isStillHealthy && warning != "":
 			r.violate(needlessWarning, warning)
 		}
 	}
@@ -184,8 +186,12 @@ func (r *trial) call(n int) {
 func (r *trial) violate(v violation, detail string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	cases := r.violations
+	if !r.phase.isHealthy && r.allows(v) {
+		cases = r.excused
+	}
 	since := time.Since(r.phase.began).Round(100 * time.Millisecond)
-	r.violations[v] = append(r.violations[v], fmt.Sprintf("%s after %s: %s", since, r.phase.name, detail))
+	cases[v] = append(cases[v], fmt.Sprintf("%s after %s: %s", since, r.phase.name, detail))
 }
 
 // traffic is what the service has asked of the cluster in some period.
