@@ -361,8 +361,8 @@ limits:
   # 10,000 keys of 800 bytes each.
   #max-message-bytes: 8MiB
 
-  # Ask a client to reconnect once its connection is this old. A proxy that uses HTTP/2 for REST can
-  # then lose the calls that are on their way.
+  # Ask a client to reconnect once its connection is this old. This applies to gRPC and HTTP/1.1,
+  # but not to REST over HTTP/2, which would lose calls.
   #max-connection-age: 5m
 
   # Maximum number of keys that may wait for Kafka, across all callers. This limits memory use if

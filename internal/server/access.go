@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -75,11 +76,17 @@ func (a *access) identify(ctx context.Context, authorization []string) (auth.Cal
 			presented.TLS = &info.State
 		}
 	}
-	if a.clients != nil && presented.TLS != nil && !a.clients.Get().StillTrust(presented.TLS.VerifiedChains) {
+	if a.refusesCertificate(presented.TLS) {
 		return auth.Caller{}, &auth.RefusalError{Kind: auth.Unauthenticated, Cause: auth.CauseCertificateRefused,
 			Message: "the client certificate of this connection has expired, or coordsvc no longer trusts its CA; reconnect with a new certificate"}
 	}
 	return a.auth.Authenticate(ctx, presented)
+}
+
+// refusesCertificate reports whether the client certificate of a connection has expired, or has lost its CA, since the
+// handshake. state is nil without TLS.
+func (a *access) refusesCertificate(state *tls.ConnectionState) bool {
+	return state != nil && a.clients != nil && !a.clients.Get().StillTrust(state.VerifiedChains)
 }
 
 // warnInsecure warns about secret files that every user can read, and about ports that are exposed without protection.

@@ -3,7 +3,10 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"strings"
@@ -12,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http2"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -60,21 +64,112 @@ func TestRESTWorksOverHTTP2(t *testing.T) {
 	}
 }
 
-func TestHTTP2ConnectionsAreReplacedAtMaxAgeWithoutFailingCalls(t *testing.T) {
+func alwaysOld(c *Config) { c.MaxConnectionAge = time.Nanosecond }
+
+// countConnections returns a context for REST calls, and the set of the connections that those calls have used.
+func countConnections(t *testing.T) (context.Context, map[net.Conn]bool) {
+	used := map[net.Conn]bool{}
+	trace := &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { used[c.Conn] = true }}
+	return httptrace.WithClientTrace(t.Context(), trace), used
+}
+
+// Closing an HTTP/2 connection would drop the calls that are on their way.
+func TestMaxAgeEndsARESTConnectionOnlyOverHTTP1(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
-	client := r.connect(t, ca)
-	connections := map[string]bool{}
-	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
-		GotConn: func(c httptrace.GotConnInfo) { connections[c.Conn.LocalAddr().String()] = true },
-	})
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	for len(connections) < 3 {
-		got, err := client.get(ctx, "/v1/brokers")
-		require.NoError(t, err)
-		require.Equal(t, 200, got.status)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS, alwaysOld)
+
+	for usesHTTP2, want := range map[bool]int{true: 1, false: 3} {
+		client := r.connect(t, ca, issue(t, ca, "orders", time.Hour).pair)
+		client.http.Transport.(*http.Transport).ForceAttemptHTTP2 = usesHTTP2
+		ctx, used := countConnections(t)
+		for range 3 {
+			got, err := client.get(ctx, "/v1/brokers")
+			require.NoError(t, err)
+			require.Equal(t, http.StatusOK, got.status)
+		}
+		require.Len(t, used, want, "HTTP/2: %t", usesHTTP2)
 	}
+}
+
+// The client presents its new certificate only on a new connection, so it would otherwise be refused forever.
+func TestOldHTTP2ConnectionEndsOnceItsCertificateIsRefused(t *testing.T) {
+	ca := kafkatest.NewAuthority(t, "ca")
+	nextCA := kafkatest.NewAuthority(t, "next")
+	server := issue(t, ca, "server", time.Hour)
+	folder := newTLSDir(t, server, ca)
+	r := start(t, &fakeService{}, folder.enableMutualTLS, alwaysOld)
+
+	certificate := issue(t, ca, "orders", time.Hour).pair
+	current := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &certificate, nil }
+	client := r.connectWith(t, &tls.Config{RootCAs: ca.Pool(), GetClientCertificate: current, MinVersion: tls.VersionTLS12})
+	statusOfCall := func() int {
+		got, err := client.get(t.Context(), "/v1/brokers")
+		require.NoError(t, err)
+		return got.status
+	}
+	require.Equal(t, http.StatusOK, statusOfCall())
+
+	certificate = issue(t, nextCA, "orders", time.Hour).pair
+	folder.swap(t, server.cert, server.key, nextCA)
+	eventually(t, func() bool { return strings.Contains(r.log.String(), "tls.client-ca-file") })
+
+	require.Equal(t, http.StatusUnauthorized, statusOfCall())
+	require.Equal(t, http.StatusOK, statusOfCall())
+}
+
+func TestExpiredCertificateEndsAccessOnAnOpenConnection(t *testing.T) {
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS)
+	root, _ := pem.Decode(ca.PEM)
+
+	for good, want := range map[time.Duration]bool{time.Hour: false, -time.Minute: true} {
+		chain := []*x509.Certificate{issue(t, ca, "orders", good).pair.Leaf, {Raw: root.Bytes, NotAfter: time.Now().Add(time.Hour)}}
+		state := &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{chain}}
+		require.Equal(t, want, r.access.refusesCertificate(state), good)
+	}
+}
+
+// dialHTTP2 opens an HTTP/2 connection to the REST port, on which the test reads single frames.
+func dialHTTP2(t *testing.T, changes ...func(*Config)) *http2.Framer {
+	t.Helper()
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, append(changes, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)...)
+	socket, err := tls.Dial("tcp", r.HTTPAddr().String(), &tls.Config{RootCAs: ca.Pool(), NextProtos: []string{"h2"}, MinVersion: tls.VersionTLS12})
+	require.NoError(t, err)
+	t.Cleanup(func() { socket.Close() })
+	require.NoError(t, socket.SetDeadline(time.Now().Add(time.Minute)))
+
+	_, err = io.WriteString(socket, http2.ClientPreface)
+	require.NoError(t, err)
+	frames := http2.NewFramer(socket, socket)
+	require.NoError(t, frames.WriteSettings())
+	return frames
+}
+
+// awaitFrame reads frames until it finds one of type F.
+func awaitFrame[F http2.Frame](t *testing.T, frames *http2.Framer) F {
+	t.Helper()
+	for {
+		frame, err := frames.ReadFrame()
+		require.NoError(t, err)
+		if found, ok := frame.(F); ok {
+			return found
+		}
+	}
+}
+
+// Java's HttpClient fails the calls beyond the server's limit.
+func TestRESTAllowsAsManyStreamsAsGRPC(t *testing.T) {
+	settings := awaitFrame[*http2.SettingsFrame](t, dialHTTP2(t))
+
+	streams, _ := settings.Value(http2.SettingMaxConcurrentStreams)
+	require.EqualValues(t, 1000, streams)
+}
+
+func TestIdleHTTP2ConnectionsAreClosedAfterTheIdleTimeout(t *testing.T) {
+	frames := dialHTTP2(t, func(c *Config) { c.HTTPIdleTimeout = 50 * time.Millisecond })
+
+	require.Equal(t, http2.ErrCodeNo, awaitFrame[*http2.GoAwayFrame](t, frames).ErrCode)
 }
 
 func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
@@ -90,7 +185,7 @@ func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
 		{"Envoy", 2, "X-Forwarded-Proto", 0, false},
 		{"HAProxy with option forwardfor", 2, "X-Forwarded-For", 0, false},
 		{"a proxy that follows RFC 7239", 2, "Forwarded", 0, false},
-		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, true},
+		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, false},
 	} {
 		h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool)}
 		h.stopping.Store(true)

@@ -35,8 +35,8 @@ const (
 	// URL with the longest key, whose 32,767 bytes become 98,301 bytes if all of them are percent-encoded.
 	maxHeaderBytes = 128 << 10
 
-	// maxConcurrentStreams limits the concurrent calls on one gRPC connection. Further calls don't fail, but wait in the
-	// client.
+	// maxConcurrentStreams limits the concurrent calls on one HTTP/2 connection, for gRPC and for REST. Most clients let
+	// further calls wait, but Java's HttpClient fails them.
 	maxConcurrentStreams = 1000
 
 	// maxOtherMessageBytes limits a message on a gRPC health or reflection stream, and maxCheckBytes limits the request

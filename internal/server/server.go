@@ -51,8 +51,8 @@ type Config struct {
 	// immediately get OVERLOADED.
 	MaxCallsInFlight int
 
-	// MaxConnectionAge is how long a client may use a connection. We then ask the client to reconnect. With REST over
-	// HTTP/2, net/http drops the calls that are on their way at that moment.
+	// MaxConnectionAge is how long a client may use a connection. We then ask the client to reconnect. For REST over
+	// HTTP/2, it applies only if the client's certificate is no longer accepted (see [restHandler.endsConnection]).
 	MaxConnectionAge time.Duration
 
 	// OnLimit is called when a call exceeds a configurable limit. It gets the name of that limit's setting, such as
@@ -237,7 +237,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		sharing(newShareLimiter(cfg, limits)), // after policy, which chooses the call's Kafka cluster; may wait
 		endOnDrain(s.drain.streams),           // for streams only
 	}
-	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, &s.drain.stopping, logger)
+	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, access, &s.drain.stopping, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +253,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,
 		TLSConfig:                    access.restTLS(),
-		HTTP2:                        &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes},
+		HTTP2:                        &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes, MaxConcurrentStreams: maxConcurrentStreams},
 		MaxHeaderBytes:               4 * maxHeaderBytes, // above our own limit, which checkHead enforces with a clearer error
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
