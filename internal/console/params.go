@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // maxLinkBytes is the longest URL that proxies and chat programs can be expected to accept.
@@ -35,6 +37,7 @@ func (p *page) readParams() (err error) {
 		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
 	}
 
+	p.dropBrackets()
 	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // accept lists such as nodeIds=1,4
 		if p.params.Has(name) {
 			p.params[name] = splitWords(p.params[name])
@@ -45,6 +48,19 @@ func (p *page) readParams() (err error) {
 		}
 	}
 	return nil
+}
+
+// dropBrackets renames parameters such as keys[] and keys[0], because the pages read some lists themselves. It leaves a
+// keys[] without a value for [page.fill] to refuse.
+func (p *page) dropBrackets() {
+	for _, name := range slices.Sorted(maps.Keys(p.params)) {
+		plain := spelling.WithoutBrackets(name)
+		mayBeEmptyList := name == plain+"[]" && p.params.Get(name) == ""
+		if plain != name && !mayBeEmptyList {
+			p.params[plain] = append(p.params[plain], p.params[name]...)
+			p.params.Del(name)
+		}
+	}
 }
 
 // maxNumbers limits how many broker ids or partition numbers one parameter may list.

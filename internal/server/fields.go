@@ -56,6 +56,23 @@ func (f *requestFields) find(nameSource, name string) (protoreflect.FieldDescrip
 	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", nameSource, clip(name), hint)
 }
 
+// findParameter is like find for a parameter in a URL query, where the name of a list may end with brackets.
+func (f *requestFields) findParameter(name, value string) (protoreflect.FieldDescriptor, error) {
+	plain := spelling.WithoutBrackets(name)
+	field, err := f.find("query parameter", plain)
+	switch {
+	case err != nil || plain == name:
+		return field, err
+	case !field.IsList():
+		return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown query parameter %q: %s is not a list, so leave out the brackets", clip(name), plain)
+	case name == plain+"[]" && value == "": // Ruby's libraries send this for an empty list
+		return nil, refuseField("UNKNOWN_FIELD", name,
+			"the query parameter %q has no value: leave it out for an empty list, or write %s= for an empty string", name, plain)
+	default:
+		return field, nil
+	}
+}
+
 // add records one value of field, given as text as in a URL query. It accepts the same spellings as coordsvc's settings
 // do, such as 500ms for a duration and yes for a boolean.
 func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) error {
