@@ -24,6 +24,8 @@ type connection struct {
 	used   bool // a call has begun at some time
 	extra  int  // how many further connections it counts as, because of its large buffers
 
+	mayBeSending bool // the latest request has a long body that we haven't read, see [lingeringSocket.CloseWrite]
+
 	// These fields belong to idleConnections.
 	queue     *idleQueue // nil while the connection is not idle
 	place     *list.Element

@@ -20,6 +20,7 @@ func (cs *connections) followHTTP(socket net.Conn, state http.ConnState) {
 	switch {
 	case state == http.StateActive && !c.active:
 		c.active = true
+		c.mayBeSending = false
 		cs.beginCall(c)
 	case state == http.StateIdle && c.active:
 		c.active = false
@@ -51,6 +52,22 @@ func noteRESTCall(r *http.Request, responseBytes int) {
 		noteHTTP2Headers(r.Context(), headSize(r))
 		keepOpenToSend(r.Context(), responseBytes)
 	}
+}
+
+// noteUnreadBody tells the connection of r that the server has responded without reading the whole body.
+func noteUnreadBody(r *http.Request) {
+	isLong := r.ContentLength < 0 || r.ContentLength > largeRequestBytes
+	if r.ProtoMajor == 1 && isLong {
+		updateConnection(r.Context(), func(_ *connections, c *connection) { c.mayBeSending = true })
+	}
+}
+
+// mayBeSending reports whether the client of socket may still be sending a body that the server hasn't read.
+func (cs *connections) mayBeSending(socket net.Conn) bool {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	c := cs.open[socket]
+	return c != nil && c.mayBeSending
 }
 
 func mayBeLarge(r *http.Request) bool {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 )
 
@@ -23,14 +24,28 @@ const (
 type lingeringSocket struct {
 	*net.TCPConn
 	listener *limitedListener
+	lingered sync.Once
 }
 
 // Close implements [net.Conn].
 func (s *lingeringSocket) Close() error {
-	s.listener.conns.followHTTP(s, http.StateIdle) // so that a client that never closes its side can be replaced
 	_ = s.CloseWrite()
-	discardInput(s.listener.open, s.TCPConn)
+	s.lingered.Do(s.linger)
 	return s.TCPConn.Close()
+}
+
+// CloseWrite tells the client that nothing more follows. If the client may still be sending a body, it lingers first,
+// because a TCP proxy such as nginx's would close both directions, and so reset the client's connection.
+func (s *lingeringSocket) CloseWrite() error {
+	if s.listener.conns.mayBeSending(s.TCPConn) {
+		s.lingered.Do(s.linger)
+	}
+	return s.TCPConn.CloseWrite()
+}
+
+func (s *lingeringSocket) linger() {
+	s.listener.conns.followHTTP(s, http.StateIdle) // so that a client that never closes its side can be replaced
+	discardInput(s.listener.open, s.TCPConn)
 }
 
 // discardInput reads until the client closes its side or falls silent, but no longer than any request may take to arrive.

@@ -5,8 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,6 +38,7 @@ func TestRefusedClientCanFinishSendingAndThenReadTheResponse(t *testing.T) {
 		{"body ignored", "OPTIONS /v1/brokers HTTP/1.0\r\n", 100_000, http.StatusNoContent},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			socket, err := net.Dial("tcp", r.HTTPAddr().String())
 			require.NoError(t, err)
 			defer socket.Close()
@@ -50,6 +54,64 @@ func TestRefusedClientCanFinishSendingAndThenReadTheResponse(t *testing.T) {
 			_, err = io.Copy(io.Discard, received)
 			require.NoError(t, err, "the connection must end without a reset")
 		})
+	}
+}
+
+// A TCP proxy may close both directions when ours ends, and a client that is still sending would lose the response.
+func TestRefusalOfALongBodyLeavesBothDirectionsOpen(t *testing.T) {
+	t.Parallel()
+	r := start(t, &fakeService{})
+
+	for name, head := range map[string]string{
+		"a long body":           "POST /nothing HTTP/1.1\r\nContent-Length: 1000000\r\n",
+		"a connection to close": "POST /nothing HTTP/1.1\r\nContent-Length: 100000\r\nConnection: close\r\n",
+		"the console":           "PUT /console/lookup HTTP/1.1\r\nContent-Length: 1000000\r\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			socket, err := net.Dial("tcp", r.HTTPAddr().String())
+			require.NoError(t, err)
+			defer socket.Close()
+
+			began := time.Now()
+			require.GreaterOrEqual(t, sendRaw(t, socket, head+"Host: x\r\n\r\n").status, http.StatusBadRequest)
+			_, err = io.Copy(io.Discard, socket)
+
+			require.NoError(t, err)
+			require.GreaterOrEqual(t, time.Since(began), lingerSilence)
+		})
+	}
+}
+
+// A client may be waiting for the end of the connection, which is where an HTTP/1.0 response ends.
+func TestOnlyAnUnreadLongBodyKeepsOurDirectionOpen(t *testing.T) {
+	t.Parallel()
+	post := func(path, body string) string {
+		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", path, len(body), body)
+	}
+	long := strings.Repeat("x", 2*largeRequestBytes)
+
+	r := start(t, &fakeService{})
+	socket, err := net.Dial("tcp", r.HTTPAddr().String())
+	require.NoError(t, err)
+	defer socket.Close()
+
+	for _, c := range []struct {
+		name, request string
+		staysOpen     bool
+	}{
+		{"a short body", post("/nothing", "{}"), false},
+		{"a long body that was read", post("/v1/coordinators:find", long), false},
+		{"a long body that wasn't read", post("/nothing", long), true},
+		{"the next request", "GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n", false},
+	} {
+		sendRaw(t, socket, c.request)
+
+		r.conns.mu.Lock()
+		ours := slices.Collect(maps.Keys(r.conns.open))
+		r.conns.mu.Unlock()
+		require.Len(t, ours, 1)
+		require.Equal(t, c.staysOpen, r.conns.mayBeSending(ours[0]), c.name)
 	}
 }
 
