@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
-// handshakesToCheck limits the work of forgetFailedHandshakes for each new connection.
+// handshakesToCheck is how many unfinished handshakes forgetFailedHandshakes looks at for each new connection.
 const handshakesToCheck = 32
 
 // endpoints identifies a gRPC connection, because grpc-go reports only its addresses.
@@ -44,6 +44,7 @@ func (cs *connections) forgetFailedHandshakes() {
 	for _, c := range cs.handshakes {
 		if isClosed(c.socket) {
 			cs.forget(c)
+			continue
 		}
 		checked++
 		if checked == handshakesToCheck {

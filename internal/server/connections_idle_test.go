@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +35,18 @@ func (s *fakeSocket) Close() error {
 	s.closed = true
 	return nil
 }
+
+// SyscallConn lets isClosed see whether the socket is closed.
+func (s *fakeSocket) SyscallConn() (syscall.RawConn, error) {
+	if s.closed {
+		return nil, net.ErrClosed
+	}
+	return openFile{}, nil
+}
+
+type openFile struct{ syscall.RawConn }
+
+func (openFile) Control(func(uintptr)) error { return nil }
 
 // fakePorts plays the listeners and the servers. Its hosts are numbers: host 1 is 10.0.0.1.
 type fakePorts struct {
@@ -374,6 +387,46 @@ func TestANewConnectionReplacesAsManyAsTheLimitNeeds(t *testing.T) {
 		time.Sleep(minIdleTime)
 		p.leakREST(1)
 		p.requireClosed(leaked[:3]...)
+	})
+}
+
+func TestANewConnectionReplacesNoneThatHasJustHadACall(t *testing.T) {
+	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
+		old := p.leakREST(1)
+		time.Sleep(minIdleTime)
+		recent := p.leakREST(1)
+		p.countExtra(p.open[recent], 3)
+
+		p.leakREST(1)
+		p.requireClosed(old)
+	})
+}
+
+func TestAConnectionKeepsCountingForItsLargestRequest(t *testing.T) {
+	withFakePorts(t, 10, func(t *testing.T, p *fakePorts) {
+		c := p.open[p.leakREST(1)]
+		p.countExtra(c, 3)
+		p.countTwice(c)
+		require.Equal(t, 4, p.total)
+
+		p.countExtra(c, 5)
+		require.Equal(t, 6, p.total)
+	})
+}
+
+// A load balancer's TCP checks of the gRPC port leave many failed handshakes behind.
+func TestAllFailedHandshakesAreForgottenAtOnce(t *testing.T) {
+	const limit = 4 * handshakesToCheck
+	withFakePorts(t, limit, func(t *testing.T, p *fakePorts) {
+		p.openChannel(1)
+		p.requireDecision(serveConnection, 1, grpcPort) // its handshake is still in progress
+		for range limit - 2 {
+			p.requireDecision(serveConnection, 2, grpcPort).closed = true
+		}
+
+		p.leakREST(3)
+		require.Equal(t, 3, p.total)
+		require.Empty(t, p.log.String())
 	})
 }
 
