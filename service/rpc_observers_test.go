@@ -77,3 +77,20 @@ func TestOkToStopWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
 		}
 	})
 }
+
+func TestAdviceForASmallQuorumNamesTheControllersWithoutAVote(t *testing.T) {
+	const advice = "Give the quorum at least three voters"
+	for want, observers := range map[string][]int32{
+		advice + " (controllers 8 and 9 can't vote until you run kafka-metadata-quorum.sh add-controller), or": {1, 2, 3, 8, 9},
+		advice + ", or": {1, 2, 3},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			layout := democluster.Layout{Brokers: 3, Voters: []int32{7}, Observers: observers}
+			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{7}}
+			resp, err := Call(t.Context(), newLink(t, layout, time.Millisecond).service(t), req, (*CoordinatorService).OkToStop)
+
+			require.NoError(t, err)
+			require.Contains(t, resp.GetSummary().GetAction(), want)
+		})
+	}
+}

@@ -95,10 +95,19 @@ func noMajority(s *Stop) *Reason {
 	case len(usable) > majority:
 		return stopFewerVoters.reason(message)
 	case len(voters) == majority && len(left) < majority:
-		return choice{"the controller quorum can't lose any voter", "Run at least three controllers", flag}.reason(message)
+		return choice{"the controller quorum can't lose any voter", s.addVoters(), flag}.reason(message)
 	default:
 		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", flag}.reason(message)
 	}
+}
+
+// addVoters returns the remedy for a quorum that is too small. The missing controllers may be running already.
+func (s *Stop) addVoters() string {
+	remedy := "Give the quorum at least three voters"
+	if idle := filter(s.facts.Controllers(), s.facts.OnlyObserves); idle != nil {
+		remedy += " (" + english.Nodes(idle, idle) + " can't vote until you run kafka-metadata-quorum.sh add-controller)"
+	}
+	return remedy
 }
 
 // awaitedVoters returns the lagging voters that are worth waiting for, because they are neither stopping nor ignored.
