@@ -1,0 +1,34 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// Behind Docker, the published ports often lead to a listener that advertises addresses inside Docker's network.
+func TestUnreachableAdvertisedAddressesAreReportedOnce(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: advertiseWrongPorts})
+
+		run := func(command string) string {
+			got := n.coordsvc(t, append(splitArgs(command), s.brokers)...)
+			return got.out + got.err
+		}
+		const cause, advice = "coordsvc cannot reach the addresses", "set kafka.address-map"
+
+		for _, command := range []string{"is-whole", "ok-to-stop 2"} {
+			output := run(command)
+			require.Equal(t, 1, strings.Count(output, cause), output)
+			require.Equal(t, 1, strings.Count(output, advice), output)
+			require.Contains(t, output, "whether the number of partitions", "this could not be checked for another reason")
+		}
+
+		output := run("ok-to-stop 1 2")
+		require.Contains(t, output, "Stop them one at a time")
+		require.Equal(t, 1, strings.Count(output, advice), output)
+	})
+}
