@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestCommonMistakesInFlagsAndConfigFilesGetASpecificHint(t *testing.T) {
@@ -25,6 +27,7 @@ func TestCommonMistakesInFlagsAndConfigFilesGetASpecificHint(t *testing.T) {
 			"warning: clusters.prod.sasl.password (file DIR/a.yaml:7): the value looks like a placeholder for a variable", 0},
 		{plain + `--kafka-sasl-password="hunter2"`, "warning: kafka.sasl.password (flag --kafka-sasl-password): the value has quotes around it", 0},
 		{plain + "--kafka-sasl-password-file=" + write("password", "${hunter2}\n"), "in DIR/password, the value looks like a placeholder", 0},
+		{plain + "--kafka-sasl-password-file=" + write("from-cmd", "hunter2 \r\n"), "in DIR/from-cmd, the value begins or ends with whitespace", 0},
 		{plain + "--kafka-sasl-password-file=C:secretskafka", "the path seems to have lost its backslashes", exitUsage},
 		{"config --config C:etccoordsvc.yaml", "the path seems to have lost its backslashes", exitUsage},
 		{"config --kafka-brokers=${BROKERS}", "coordsvc does not expand variables", exitUsage},
@@ -39,5 +42,16 @@ func TestCommonMistakesInFlagsAndConfigFilesGetASpecificHint(t *testing.T) {
 		require.Equal(t, 1, strings.Count(got.err, strings.ReplaceAll(tc.says, "DIR", dir)), got.err)
 		require.Equal(t, tc.code, got.code, got.err)
 		require.NotContains(t, got.out+got.err, "hunter2")
+	}
+}
+
+func TestHarmlessWhitespaceInASecretFileGetsNoWarning(t *testing.T) {
+	for flags, content := range map[string]string{
+		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password-file=": "hunter 2\r\n",
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=":                      " hunter2 \n",
+	} {
+		got := coordsvc(t, strings.Fields("config --kafka-brokers=127.0.0.1:1 --kafka-tls-enabled "+flags+testenv.File(t, "secret", content))...)
+		require.Equal(t, exitOK, got.code, got.err)
+		require.NotContains(t, got.err, "whitespace", flags)
 	}
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/files/reload"
@@ -31,7 +32,7 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 		doubt = spelling.Doubt(*value)
 	}
 	if doubt == "" && isText && holdsOneSecret(s.Path) && *value != l.Kafka.PropertiesFile {
-		doubt = doubtAboutFile(*value)
+		doubt = doubtAboutFile(s.Path, *value)
 	}
 
 	if doubt != "" {
@@ -48,11 +49,19 @@ func holdsOneSecret(path string) bool {
 	return strings.HasPrefix(path, "kafka.sasl.") && strings.HasSuffix(path, "-file") && !strings.HasSuffix(path, ".ca-file")
 }
 
+// tokenFiles are the settings for whose files package brokerauth drops the whitespace around the secret.
+var tokenFiles = []string{"kafka.sasl.token-file", "kafka.sasl.oauth.client-assertion-file", "kafka.sasl.oauth.refresh-token-file"}
+
 // doubtAboutFile returns a warning if the secret in a file looks like a mistake, or "". It ignores a file that can't be
 // read, because package brokerauth reports that.
-func doubtAboutFile(path string) string {
+func doubtAboutFile(setting, path string) string {
+	read := textfile.Secret
+	if slices.Contains(tokenFiles, setting) {
+		read = textfile.Token
+	}
+
 	content, _ := reload.Read(path)
-	secret, _ := textfile.Secret(content)
+	secret, _ := read(content)
 	if doubt := spelling.Doubt(secret); doubt != "" {
 		return "in " + path + ", " + doubt
 	}

@@ -16,15 +16,18 @@ var (
 	driveWithoutSlash = regexp.MustCompile(`(^|/)[A-Za-z]:[^/\\]`)
 )
 
-// Doubt returns the text of a warning if a value has quotes around it or looks like an unexpanded variable, and otherwise
-// "". It is for values that coordsvc uses verbatim, such as passwords. Callers must not turn the warning into an error,
-// because a real password can look like anything. The warning never contains the value.
+// Doubt returns the text of a warning if a value has quotes or whitespace around it, or looks like an unexpanded variable,
+// and otherwise "". It is for values that coordsvc uses verbatim, such as passwords. Callers must not turn the warning into
+// an error, because a real password can look like anything. The warning never contains the value.
 func Doubt(value string) string {
+	isOneLine := !strings.Contains(value, "\n") // whitespace around PEM text does no harm
 	switch {
 	case inQuotes.MatchString(value):
 		return "the value has quotes around it; remove them unless they are part of the value"
 	case IsPlaceholder(value):
 		return "the value looks like a placeholder for a variable, but coordsvc uses it as written; if that isn't intended, give the real value"
+	case isOneLine && value != strings.TrimSpace(value):
+		return "the value begins or ends with whitespace; remove it unless it is part of the value"
 	default:
 		return ""
 	}
