@@ -148,10 +148,10 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 		return
 	}
 
-	before := b.lastBrokerList
+	before := b.membership.ownList()
 	c.noteCluster(b, id, list)
 
-	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.lastBrokerList)
+	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.membership.ownList())
 	if mayHaveNewIDs {
 		c.assignNodeIDs(resp)
 	}

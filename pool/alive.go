@@ -78,7 +78,8 @@ func (l *Lease) mayPingWithoutList() bool {
 	defer l.cluster.mu.Unlock()
 	b := l.broker
 	hasVersions := !l.conn.Versions().Assumed
-	return hasVersions && b.discovered && len(b.lastBrokerList) >= manyBrokers && !b.cutOff && l.conn.Accepted()
+	isLarge := len(b.membership.ownList()) >= manyBrokers
+	return hasVersions && b.discovered && isLarge && !b.membership.isCutOff() && l.conn.Accepted()
 }
 
 // listBrokers fetches the broker list with the cheapest possible Metadata request, and checks the cluster id in the

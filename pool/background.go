@@ -166,7 +166,7 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 // keepsWarm reports whether the pool tries to keep a connection open to b at all times. It does so for every discovered
 // broker, but for a bootstrap address only in special cases, such as when discovery is off or isn't working.
 func (c *Cluster) keepsWarm(b *broker) bool {
-	needsRecheck := b.cutOff && b.health.failedDials == 0
+	needsRecheck := b.membership.isCutOff() && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
 }
 

@@ -51,12 +51,7 @@ type broker struct {
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
 	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
-	lastBrokerList   brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // b.lastBrokerList, but comparable by pointer; nil if it lacks b.addr
-	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
-	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
-	mayBeReplaced    bool                       // b is cut off, or its connections are from that time, see [Cluster.setCutOff]
-	reconnectAfter   int64                      // when [Cluster.setCutOff] may close the connections again
+	membership       membership                 // whether the other brokers still list the broker, see cutoff.go
 	progress         progress                   // whether the broker keeps applying metadata, see stale.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
@@ -111,7 +106,7 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.peerList = peerList{} // the broker may be restarting, so forget the evidence that it is cut off (cutoff.go)
+		b.membership.mayBeRestarting()
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked

@@ -139,8 +139,8 @@ func (c *Cluster) LastAddr(node int32) string {
 		if b.discovered && b.node.Load() == node { // the pool has not yet noticed that the broker has left
 			return b.addr
 		}
-		if b.cutOff && b.lastBrokerList.addrOf(node) != "" {
-			return b.lastBrokerList.addrOf(node)
+		if b.membership.isCutOff() && b.membership.ownList().addrOf(node) != "" {
+			return b.membership.ownList().addrOf(node)
 		}
 	}
 	return ""

@@ -18,13 +18,90 @@ import (
 // (see [Cluster.keepsWarm]). If the pool has no other address to compare with, see [Cluster.checkVisited].
 
 // reconnectPause is the minimum time between two occasions on which [Cluster.setCutOff] closes a broker's connections.
+// Without it, a mark that comes and goes would cause a flood of logins.
 const reconnectPause = 20 * time.Second
+
+// membership is what the pool knows about whether a broker is still in touch with its cluster. [Cluster.mu] guards it,
+// and only this file sets its fields.
+//
+// If Kafka lists a cut-off broker's address again, the address may belong to a replacement, while the open connections
+// still lead to the old machine. So the pool trusts the broker again only after it has closed those connections.
+//
+//	state            what happens                                            next state
+//	---------------  ------------------------------------------------------  -----------------------------------
+//	any              another broker returns a list that omits it             cut off
+//	cut off          a trusted broker lists it, or the broker that last      may be replaced
+//	                   omitted it does
+//	cut off          its own list changes, so it still gets updates          may be replaced
+//	cut off          any list includes it after [membership.mayBeRestarting] may be replaced
+//	may be replaced  at once, if reconnectAfter has passed; otherwise at     trusted, and the pool closes the
+//	                   the first such list after that time                     broker's connections
+//
+// A broker starts as trusted. The list of a broker that is stale or not trusted says nothing about the other brokers,
+// unless that list has just changed.
+type membership struct {
+	cutOff         bool  // the state is "cut off"
+	mayBeReplaced  bool  // the state is "cut off" or "may be replaced"
+	reconnectAfter int64 // when the pool may close the connections again, see reconnectPause
+
+	lastBrokerList brokerList  // the brokers in this broker's latest Metadata response
+	agreesWith     *sharedList // lastBrokerList, but comparable by pointer; nil if it lacks the broker's own address
+	peerList       peerList    // another broker's list; the broker is cut off if that list omits it
+}
 
 // A peerList is a second opinion on whether a broker is still in the cluster. For example, the peerList for broker 1 may
 // hold the broker list that broker 2 returned. If that list omits broker 1, then broker 1 may be cut off.
 type peerList struct {
 	broker *broker // the broker that returned the list
 	list   brokerList
+}
+
+func (m *membership) isCutOff() bool { return m.cutOff }
+
+func (m *membership) isTrusted() bool { return !m.mayBeReplaced }
+
+// ownList returns the brokers in this broker's latest Metadata response, or nil if the pool has none.
+func (m *membership) ownList() brokerList { return m.lastBrokerList }
+
+// noteOwnList records the list that the broker at addr has just returned, and reports whether it differs from the last.
+func (m *membership) noteOwnList(addr string, shared *sharedList) (hasChanged bool) {
+	hasChanged = m.agreesWith != shared && !maps.Equal(shared.list, m.lastBrokerList)
+	if hasChanged && m.lastBrokerList != nil { // the broker still gets updates, so it is not cut off
+		m.peerList = peerList{}
+	}
+
+	m.lastBrokerList = shared.list
+	m.agreesWith = nil
+	if shared.list.has(strings.ToLower(addr)) {
+		m.agreesWith = shared
+	}
+	return hasChanged
+}
+
+// forgetOwnList drops the broker's list, because the pool has found that it is outdated.
+func (m *membership) forgetOwnList() {
+	m.lastBrokerList = nil
+	m.agreesWith = nil
+}
+
+// mayBeRestarting records that a dial has failed while no connection was open. It drops the evidence that the broker is
+// cut off, because the other brokers also omit a broker while it restarts.
+func (m *membership) mayBeRestarting() { m.peerList = peerList{} }
+
+// setCutOff moves to the next state, and reports whether the pool must now close the broker's connections.
+func (m *membership) setCutOff(cutOff bool, now int64) (mustReconnect bool) {
+	m.cutOff = cutOff
+	if cutOff {
+		m.mayBeReplaced = true
+		return false
+	}
+	if !m.mayBeReplaced || now < m.reconnectAfter {
+		return false
+	}
+
+	m.mayBeReplaced = false
+	m.reconnectAfter = now + int64(reconnectPause)
+	return true
 }
 
 // CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
@@ -40,57 +117,42 @@ func (c *Cluster) CutOff() []string {
 // noteList records the broker list that a broker has just returned. It then works out again which brokers are cut off,
 // that is, missing from another broker's list. The caller holds c.mu.
 func (c *Cluster) noteList(from *broker, shared *sharedList) {
-	list := shared.list
-	if len(list) == 0 { // the broker has just started
+	if len(shared.list) == 0 { // the broker has just started
 		return
 	}
 
-	unchanged := from.agreesWith == shared || maps.Equal(list, from.lastBrokerList)
-	if from.lastBrokerList != nil && !unchanged { // a broker whose list changes still gets updates, so it is not cut off
-		from.peerList = peerList{}
-	}
-	from.lastBrokerList = list
-	from.agreesWith = nil
-	if list.has(strings.ToLower(from.addr)) {
-		from.agreesWith = shared
-	}
+	hasChanged := from.membership.noteOwnList(from.addr, shared)
+	c.setCutOff(from, from.isOmittedFrom(from.membership.peerList.list))
 
-	c.setCutOff(from, from.isOmittedFrom(from.peerList.list))
-	hasOldMetadata := from.mayBeReplaced || from.progress.stale // mayBeReplaced is also set while it is cut off
-	if hasOldMetadata && unchanged {                            // a stale list must not make newer brokers look cut off
-		c.publishCutOff()
-		return
-	}
-
-	for _, b := range c.brokers {
-		agrees := b.agreesWith == shared // the usual case, in which the lists need not be compared
-		isSeparate := !agrees && b.lastBrokerList != nil && !overlap(b.lastBrokerList, list)
-		if b == from || isSeparate { // address_mixed.go handles separate clusters
-			continue
-		}
-		omitted := !agrees && b.isOmittedFrom(list)
-		mayClear := !from.mayBeReplaced || b.peerList.broker == nil || b.peerList.broker == from
-		if omitted || mayClear {
-			b.peerList = peerList{from, list}
-			c.setCutOff(b, omitted)
-		}
+	hasOldMetadata := !from.membership.isTrusted() || from.progress.stale
+	if hasChanged || !hasOldMetadata { // an old list must not make newer brokers look cut off
+		c.notePeerList(from, shared)
 	}
 	c.publishCutOff()
 }
 
-// setCutOff marks b as cut off, or ends the mark. If Kafka lists the address again, it may belong to a replacement, while
-// the open connections still lead to the old machine. So setCutOff closes them. If it has done so recently, it leaves that
-// to a later call, because a mark that comes and goes would otherwise cause a flood of logins. The caller holds c.mu.
-func (c *Cluster) setCutOff(b *broker, cutOff bool) {
-	b.cutOff = cutOff
-	if cutOff {
-		b.mayBeReplaced = true
-		return
-	}
+// notePeerList applies the list that one broker has returned to all other brokers. The caller holds c.mu.
+func (c *Cluster) notePeerList(from *broker, shared *sharedList) {
+	for _, b := range c.brokers {
+		m := &b.membership
+		agrees := m.agreesWith == shared // the usual case, in which the lists need not be compared
+		isSeparate := !agrees && m.lastBrokerList != nil && !overlap(m.lastBrokerList, shared.list)
+		if b == from || isSeparate { // address_mixed.go handles separate clusters
+			continue
+		}
 
-	if b.mayBeReplaced && c.clock.now() >= b.reconnectAfter {
-		b.mayBeReplaced = false
-		b.reconnectAfter = c.clock.now() + int64(reconnectPause)
+		omitted := !agrees && b.isOmittedFrom(shared.list)
+		mayClear := from.membership.isTrusted() || m.peerList.broker == nil || m.peerList.broker == from
+		if omitted || mayClear {
+			m.peerList = peerList{from, shared.list}
+			c.setCutOff(b, omitted)
+		}
+	}
+}
+
+// setCutOff marks b as cut off, or ends the mark, and closes b's connections if that is due. The caller holds c.mu.
+func (c *Cluster) setCutOff(b *broker, cutOff bool) {
+	if mustReconnect := b.membership.setCutOff(cutOff, c.clock.now()); mustReconnect {
 		c.retireConnections(b)
 		c.wake()
 	}
@@ -101,19 +163,21 @@ func (c *Cluster) setCutOff(b *broker, cutOff bool) {
 // Suppose that b is a load balancer's address, and its own Metadata response listed brokers 1, 2 and 3. b may lead to any
 // of them. So b counts as missing if otherList lacks even one of the three.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
+	ownList := b.membership.ownList()
+
 	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
 	// nothing about b.
-	if !overlap(b.lastBrokerList, otherList) {
+	if !overlap(ownList, otherList) {
 		return false
 	}
-	own := strings.ToLower(b.addr)
-	if b.discovered || b.lastBrokerList.has(own) {
-		return !otherList.has(own)
+	addr := strings.ToLower(b.addr)
+	if b.discovered || ownList.has(addr) {
+		return !otherList.has(addr)
 	}
 
 	// No broker advertises this bootstrap address, so it could lead to any broker in the last Metadata response from it.
-	for addr := range b.lastBrokerList {
-		if !otherList.has(addr) {
+	for listed := range ownList {
+		if !otherList.has(listed) {
 			return true
 		}
 	}
@@ -126,7 +190,7 @@ func (c *Cluster) publishCutOff() {
 
 	var addrs []string
 	for _, b := range c.brokers {
-		if b.cutOff && c.keepsWarm(b) || c.mayBeStale(b) {
+		if b.membership.isCutOff() && c.keepsWarm(b) || c.mayBeStale(b) {
 			addrs = append(addrs, b.addr)
 		}
 	}

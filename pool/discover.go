@@ -137,7 +137,7 @@ func (c *Cluster) unawareOf(node int32) (addrs []string) {
 		switch {
 		case b.open() == 0:
 		case c.isFallback(b): // it may be a load balancer, which leads to a broker that is already counted
-		case b.lastBrokerList.addrOf(node) != "":
+		case b.membership.ownList().addrOf(node) != "":
 			aware++
 		default:
 			addrs = append(addrs, b.addr)

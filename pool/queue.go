@@ -248,9 +248,9 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	switch {
 	case b.health.avoid(now):
 		return rankAvoided
-	case b.cutOff, c.mayBeStale(b):
+	case b.membership.isCutOff(), c.mayBeStale(b):
 		return rankCutOff
-	case b.mayBeReplaced:
+	case !b.membership.isTrusted():
 		return rankMayBeReplaced
 	case callerAvoids && c.isFallback(b):
 		return rankCallerAvoidsFallback
