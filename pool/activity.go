@@ -8,48 +8,32 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// clock counts nanoseconds since a start time, which is the same throughout a [Cluster]. Readings begin at 1, so a stored 0
-// can mean that something has not happened yet.
-type clock struct{ start time.Time }
-
-func (c clock) now() int64 { return int64(time.Since(c.start)) + 1 }
-
-func (c clock) at(t time.Time) int64 { return int64(t.Sub(c.start)) + 1 }
-
-// timeOf converts a reading of the clock to a time. It returns the zero time for 0, which means never.
-func (c clock) timeOf(at int64) time.Time {
-	if at == 0 {
-		return time.Time{}
-	}
-	return c.start.Add(time.Duration(at - 1))
-}
-
 // activity records when a broker last responded, how fast it responds, and whether requests are waiting for it. All
 // connections to the broker update these fields, without a lock.
 type activity struct {
 	clock             clock
-	inFlight          atomic.Int32  // exchanges (batches of requests) in progress, except those expected to be slow
-	waitingSince      atomic.Int64  // the later of two times: when inFlight rose from 0, and the last response
-	respondedAt       atomic.Int64  // when the last response came
-	servedAt          atomic.Int64  // when the last response came on a ready connection
-	dialedAt          atomic.Int64  // when the first dial after respondedAt began
-	connectingAt      atomic.Int64  // when the first dial after servedAt began; 0 once a dial has succeeded
-	longestUnanswered atomic.Int64  // since respondedAt, the longest wait that ended without a response
-	latency           atomic.Int64  // the average response time, see Took
-	throttledUntil    atomic.Int64  // when the broker's quota stops throttling us
-	clusterServedAt   *atomic.Int64 // like servedAt, but for all brokers of the cluster
+	inFlight          atomic.Int32            // exchanges (batches of requests) in progress, except those expected to be slow
+	waitingSince      atomicOf[instant]       // the later of two times: when inFlight rose from 0, and the last response
+	respondedAt       atomicOf[instant]       // when the last response came
+	servedAt          atomicOf[instant]       // when the last response came on a ready connection
+	dialedAt          atomicOf[instant]       // when the first dial after respondedAt began
+	connectingAt      atomicOf[instant]       // when the first dial after servedAt began; 0 once a dial has succeeded
+	longestUnanswered atomicOf[time.Duration] // since respondedAt, the longest wait that ended without a response
+	latency           atomicOf[time.Duration] // the average response time, see Took
+	throttledUntil    atomicOf[instant]       // when the broker's quota stops throttling us
+	clusterServedAt   *atomicOf[instant]      // like servedAt, but for all brokers of the cluster
 	requests          *requestCounts
 
 	// These fields measure how long dials wait for DNS, because that time must not count against the broker.
 	resolving           dns.Watch
-	dnsBeforeDialed     atomic.Int64 // the value of resolving.Total at dialedAt
-	dnsBeforeConnecting atomic.Int64 // the value of resolving.Total at connectingAt
+	dnsBeforeDialed     atomicOf[time.Duration] // the value of resolving.Total at dialedAt
+	dnsBeforeConnecting atomicOf[time.Duration] // the value of resolving.Total at connectingAt
 }
 
 // separateActivity returns an activity that belongs to no broker. It is for the short-lived connections that only check
 // an address, whose responses must affect neither [Cluster.Ready] nor a broker's health.
 func (c *Cluster) separateActivity() *activity {
-	return &activity{clock: c.clock, clusterServedAt: new(atomic.Int64), requests: &c.count.requests}
+	return &activity{clock: c.clock, clusterServedAt: new(atomicOf[instant]), requests: &c.count.requests}
 }
 
 // Begin notes the start of an exchange, which sends one or more requests on a connection and reads their responses. Begin
@@ -63,7 +47,7 @@ func (a *activity) Begin() {
 
 // End notes the end of an exchange.
 func (a *activity) End() {
-	if silence := int64(a.silentFor(a.clock.now())); silence > a.longestUnanswered.Load() {
+	if silence := a.silentFor(a.clock.now()); silence > a.longestUnanswered.Load() {
 		a.longestUnanswered.Store(silence)
 	}
 	a.inFlight.Add(-1)
@@ -87,16 +71,16 @@ func (a *activity) Responded(ready bool) {
 // average at once. A higher value raises it only slowly, because the request may just have been large.
 func (a *activity) Took(d time.Duration) {
 	average := a.latency.Load()
-	if took := int64(d); average == 0 || took < average {
-		a.latency.Store(took)
+	if average == 0 || d < average {
+		a.latency.Store(d)
 	} else {
-		a.latency.Store(average + (took-average)/8)
+		a.latency.Store(average + (d-average)/8)
 	}
 }
 
 // Throttled notes that the broker throttles us for the duration d, because of a client quota. [activity.silentFor] doesn't
 // count that time as a failure to respond.
-func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
+func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now().Add(d)) }
 
 // Sent adds to the number of requests sent, which is counted per API and version.
 func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int) {
@@ -108,11 +92,11 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 func (a *activity) beginDial() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {
-		a.dnsBeforeDialed.Store(int64(a.resolving.Total()))
+		a.dnsBeforeDialed.Store(a.resolving.Total())
 		a.dialedAt.Store(now)
 	}
 	if a.connectingAt.Load() <= a.servedAt.Load() {
-		a.dnsBeforeConnecting.Store(int64(a.resolving.Total()))
+		a.dnsBeforeConnecting.Store(a.resolving.Total())
 		a.connectingAt.Store(now)
 	}
 	return func() {
@@ -123,7 +107,7 @@ func (a *activity) beginDial() (undo func()) {
 
 // unansweredDial returns the start time of the first dial since the broker's last response, or 0 if there has been no
 // such dial.
-func (a *activity) unansweredDial() int64 {
+func (a *activity) unansweredDial() instant {
 	if at := a.dialedAt.Load(); at > a.respondedAt.Load() {
 		return at
 	}
@@ -133,41 +117,41 @@ func (a *activity) unansweredDial() int64 {
 // silentFor returns how long the broker has kept requests waiting without responding on any connection. Requests that are
 // expected to be slow (see [kafkaconn.Conn.Slow]) don't count as waiting. If the broker has throttled coordsvc, the
 // silence counts only from the end of the throttling.
-func (a *activity) silentFor(now int64) time.Duration {
+func (a *activity) silentFor(now instant) time.Duration {
 	if a.inFlight.Load() == 0 {
 		return 0
 	}
-	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
+	return max(0, now.Sub(max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
 // silence returns how long the broker has left a request or a dial unanswered. A request that has timed out or failed
 // still counts, until the broker responds again.
-func (a *activity) silence(now int64) time.Duration {
-	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
+func (a *activity) silence(now instant) time.Duration {
+	return max(a.silentFor(now), a.longestUnanswered.Load(), a.unansweredFor(now))
 }
 
 // unansweredFor returns how long the pool has been dialing the broker without any response, not counting waits for DNS.
-func (a *activity) unansweredFor(now int64) time.Duration {
+func (a *activity) unansweredFor(now instant) time.Duration {
 	at := a.unansweredDial()
 	if at == 0 {
 		return 0
 	}
 
-	return a.withoutDNS(now-at, a.dnsBeforeDialed.Load())
+	return a.withoutDNS(now.Sub(at), a.dnsBeforeDialed.Load())
 }
 
 // connectingFor returns how long the pool has been trying to connect to the broker, not counting waits for DNS. It goes
 // back to 0 when a dial succeeds, or when the broker responds on an established connection.
-func (a *activity) connectingFor(now int64) time.Duration {
+func (a *activity) connectingFor(now instant) time.Duration {
 	at := a.connectingAt.Load()
 	if at <= a.servedAt.Load() {
 		return 0
 	}
 
-	return a.withoutDNS(now-at, a.dnsBeforeConnecting.Load())
+	return a.withoutDNS(now.Sub(at), a.dnsBeforeConnecting.Load())
 }
 
-func (a *activity) withoutDNS(elapsed, dnsBefore int64) time.Duration {
-	waited := a.resolving.Total() - time.Duration(dnsBefore)
-	return max(0, time.Duration(elapsed)-waited)
+func (a *activity) withoutDNS(elapsed, dnsBefore time.Duration) time.Duration {
+	waited := a.resolving.Total() - dnsBefore
+	return max(0, elapsed-waited)
 }

@@ -41,7 +41,7 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 // k.done for the result of the check, and one slow broker must not hold them up. So a timer closes k.done early if the
 // calls take too long (see checkTimeout).
 func (c *Cluster) checkEachBroker(k *check, brokers []*broker, f func(*broker)) {
-	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
+	defer time.AfterFunc(checkTimeout+2*c.dialTook.Load(), func() {
 		// If an ACL denies access to broker configs, the pool uses a slower method to find out which broker is behind an
 		// address. That method can sleep for settlePause (see identifyByKeys), so extend the timeout.
 		if c.IDsDenied() {

@@ -39,7 +39,7 @@ type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
 	first     *check    // the first comparison of these addresses; callers do not wait for repeats
 	running   bool
-	due       int64
+	due       instant
 	problem   *AddressProblem
 }
 
@@ -123,7 +123,7 @@ func (c *Cluster) compare(suspects []*broker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := &c.comparison
-	m.running, m.due = false, c.clock.now()+int64(compareAgainAfter)
+	m.running, m.due = false, c.clock.now().Add(compareAgainAfter)
 	if err != nil {
 		for _, b := range suspects {
 			if b.open() == 0 { // the address is down, so its list may be old
@@ -139,7 +139,7 @@ func (c *Cluster) compare(suspects []*broker) {
 		// can't read now, because it has paused DescribeConfigs after a failure. Compare again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
-		m.due = c.clock.now() + int64(askAgainAfter)
+		m.due = c.clock.now().Add(askAgainAfter)
 	}
 	c.noteProblems()
 }

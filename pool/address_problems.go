@@ -255,7 +255,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
 		// The broker seems to be running if it responds at a bootstrap address. It also seems to be running if it has stayed
 		// in Metadata for longer than listedWhileDown, because Kafka would have removed a crashed broker by then.
-		seemsRunning := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
+		seemsRunning := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt.Sub(b.listedAt) > listedWhileDown
 		// Don't drop the broker in these cases, which suggest a bad address rather than a crash:
 		//   - Every advertised address fails, although a bootstrap address works.
 		//   - The broker seems to be running.

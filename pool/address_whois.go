@@ -165,7 +165,7 @@ func (c *Cluster) askByConfigs(ctx context.Context, l *Lease, expected int32) (i
 	case kafkawire.ErrUnknownServerError, kafkawire.ErrRequestTimedOut:
 		c.pauseIDs()
 	default:
-		c.noIDsUntil.Store(c.clock.now() + int64(askAgainAfter))
+		c.noIDsUntil.Store(c.clock.now().Add(askAgainAfter))
 	}
 
 	return kafkawire.NoNode, nil
@@ -196,7 +196,7 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 	return kafkawire.NoNode, nil
 }
 
-func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now() + int64(checkAgainAfter)) }
+func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now().Add(checkAgainAfter)) }
 
 // leadsTo returns the id of the broker that actually responds at b's address. It returns NoNode if that broker has not
 // been identified on a connection that is still open. The caller holds c.mu.

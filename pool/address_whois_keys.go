@@ -62,7 +62,7 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	}
 	seen, err := l.identifyByKeys(ctx, expected, kafkawire.KeyTypeGroup, madeUpGroups)
 	if seen.denied {
-		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
+		c.noProbesUntil.Store(c.clock.now().Add(askAgainAfter))
 	}
 	// This method works only if a broker rejects the groups that it doesn't coordinate. Some Kafka-compatible servers accept
 	// every group on every node, so seen.node could be any node. Such servers never return NOT_COORDINATOR. So if seen.node
@@ -95,7 +95,7 @@ func (l *Lease) identifyByKeys(ctx context.Context, expected int32, t kafkawire.
 	}
 	second, err := l.probeKeys(ctx, expected, t, keys)
 	if second.node == first.node {
-		l.conn.expires = min(l.conn.expires, l.cluster.clock.now()+int64(suspectConnLifetime))
+		l.conn.expires = min(l.conn.expires, l.cluster.clock.now().Add(suspectConnLifetime))
 	} else if second.node != expected {
 		second.node = kafkawire.NoNode
 	}

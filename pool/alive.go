@@ -46,7 +46,7 @@ func (l *Lease) needsPing(kind requestKind) bool {
 	}
 
 	// Ping if the last response is older than twice the broker's latency, or older than one second.
-	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
+	return l.cluster.clock.now().Sub(l.conn.respondedAt) >= min(2*l.broker.activity.latency.Load(), time.Second)
 }
 
 // manyBrokers is the cluster size at which pings switch from Metadata to ApiVersions. At about this size, the
@@ -108,7 +108,7 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline must not count as a failed dial
 	var fresh *conn
 	tried := make(chan struct{})
-	late := time.AfterFunc(hedgeAfter+2*time.Duration(l.broker.activity.latency.Load()), func() {
+	late := time.AfterFunc(hedgeAfter+2*l.broker.activity.latency.Load(), func() {
 		defer close(tried)
 		if fresh = c.tryOnNew(trial, l.broker, x); fresh != nil {
 			old.Abort(Timeout, errReplaced)

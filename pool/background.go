@@ -36,7 +36,7 @@ func (c *Cluster) Start() {
 		if c.closed {
 			return
 		}
-		c.offsetsDue = c.clock.now() + int64(offsetsInterval)
+		c.offsetsDue = c.clock.now().Add(offsetsInterval)
 		c.work.Add(1)
 		go c.maintain()
 
@@ -50,18 +50,18 @@ func (c *Cluster) Start() {
 // count. Without traffic, the pool pings at least every 5 seconds, so one lost ping does not matter.
 func (c *Cluster) Ready() bool {
 	at := c.respondedAt.Load()
-	return at != 0 && time.Duration(c.clock.now()-at) <= readyFor
+	return at != 0 && c.clock.now().Sub(at) <= readyFor
 }
 
 // maintain is the pool's background goroutine. It runs until the pool is closed.
 func (c *Cluster) maintain() {
 	defer c.work.Done()
-	sweepDue := int64(0)
+	var sweepDue instant
 	for {
 		now := c.clock.now()
 		renew, _ := c.renewalsDue(now)
 		if renew || now >= sweepDue {
-			sweepDue = now + int64(jittered(c.pingEvery()))
+			sweepDue = now.Add(jittered(c.pingEvery()))
 			c.sweep()
 		}
 		next := min(sweepDue, c.startDueWork())
@@ -73,7 +73,7 @@ func (c *Cluster) maintain() {
 		case <-c.base.Done():
 			return
 		case <-c.wakeup:
-		case <-time.After(max(minMaintainPause, time.Duration(next-c.clock.now()))):
+		case <-time.After(max(minMaintainPause, next.Sub(c.clock.now()))):
 		}
 	}
 }
@@ -84,11 +84,11 @@ func (c *Cluster) pingEvery() time.Duration { return min(pingInterval, c.cfg.Max
 
 // startDueWork starts the rounds of stale.go, refreshes, address checks, dials and pings that are due. It returns when to
 // call it again.
-func (c *Cluster) startDueWork() int64 {
+func (c *Cluster) startDueWork() instant {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
-	next := now + int64(pingInterval)
+	next := now.Add(pingInterval)
 	if c.closed {
 		return next
 	}
@@ -99,7 +99,7 @@ func (c *Cluster) startDueWork() int64 {
 	next = min(next, c.startRoundIfDue(now))
 	refreshing := false
 	if c.cfg.DiscoverBrokers {
-		var due int64
+		var due instant
 		refreshing, due = c.discover(now)
 		next = min(next, due)
 	}
@@ -115,11 +115,11 @@ func (c *Cluster) startDueWork() int64 {
 		b.noteState(now)
 		isUnconnected := b.open()+b.dialing == 0
 		if c.keepsWarm(b) && (isUnconnected || c.needsPreparedDial(b, now)) {
-			switch paced := c.warmAt - maxBackgroundDials*int64(backgroundDialEvery); {
+			switch paced := c.warmAt.Add(-maxBackgroundDials * backgroundDialEvery); {
 			case now < b.health.noDialUntil || now < paced || c.dialing >= maxBackgroundDials:
 				next = min(next, max(b.health.noDialUntil, paced))
 			default:
-				c.warmAt = max(c.warmAt, now) + int64(backgroundDialEvery)
+				c.warmAt = max(c.warmAt, now).Add(backgroundDialEvery)
 				c.dial(b) // the dial wakes this goroutine when it ends
 			}
 		}
@@ -144,8 +144,8 @@ func (c *Cluster) startDueWork() int64 {
 // dialIfUnconnected dials one broker if the pool has no open connection at all. It doesn't dial while
 // another dial is in progress, unless that dial is slow. The result is the time at which dialIfUnconnected
 // should run again. The caller holds c.mu.
-func (c *Cluster) dialIfUnconnected(now int64) int64 {
-	next := now + int64(pingInterval)
+func (c *Cluster) dialIfUnconnected(now instant) instant {
+	next := now.Add(pingInterval)
 	for _, b := range c.brokers {
 		if b.open() > 0 {
 			return next
@@ -155,7 +155,7 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 		}
 	}
 	if c.dialing > c.slowDials {
-		return now + int64(pingInterval) // the running dial wakes this goroutine when it ends
+		return now.Add(pingInterval) // the running dial wakes this goroutine when it ends
 	}
 	if b := c.nextDial(&Want{}, now); b != nil {
 		c.dial(b)
@@ -182,7 +182,7 @@ func (c *Cluster) onBootstrap() bool {
 // wantsPings reports whether the pool should ping b. A broker whose connections are all in use needs no ping, because
 // their traffic already shows its health. A healthy bootstrap address that the pool no longer needs isn't pinged either,
 // so that its connections can expire.
-func (c *Cluster) wantsPings(b *broker, now int64) bool {
+func (c *Cluster) wantsPings(b *broker, now instant) bool {
 	if b.idle == 0 || b.pinging {
 		return false
 	}
@@ -192,12 +192,12 @@ func (c *Cluster) wantsPings(b *broker, now int64) bool {
 }
 
 // pingDue returns when the next ping to b is due.
-func (c *Cluster) pingDue(b *broker, now int64) int64 {
+func (c *Cluster) pingDue(b *broker, now instant) instant {
 	if !c.cfg.DiscoverBrokers && !c.Ready() { // without discovery, there is no refresh to make the cluster ready
 		if b.pingedAt == 0 {
 			return now
 		}
-		return b.pingedAt + int64(unhealthyPingInterval)
+		return b.pingedAt.Add(unhealthyPingInterval)
 	}
 	if max(b.activity.respondedAt.Load(), b.pingedAt) < c.replacedSilentAt {
 		return now
@@ -210,9 +210,9 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 		every = min(every, unhealthyPingInterval)
 	}
 	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, to get broker lists for cutoff.go
-		return b.pingedAt + int64(every)
+		return b.pingedAt.Add(every)
 	}
-	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
+	return max(b.activity.respondedAt.Load(), b.pingedAt).Add(every)
 }
 
 // ping pings the broker on an idle connection.
@@ -263,7 +263,7 @@ func (c *Cluster) sweepBroker(b *broker) {
 
 // renewalsDue reports whether a SASL session must be renewed now. If so, the caller must run [Cluster.sweep], which starts
 // the renewals and schedules the next one. Otherwise next is the time of the next renewal, or 0 if none is scheduled.
-func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
+func (c *Cluster) renewalsDue(now instant) (due bool, next instant) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.renewalAt != 0 && now >= c.renewalAt {

@@ -47,7 +47,7 @@ type broker struct {
 	bootstrap        bool                       // this is a bootstrap address
 	discovered       bool                       // Metadata lists this address; always false with discovery off
 	removed          bool                       // the pool has dropped this address
-	listedAt         int64                      // when Metadata began to list this address
+	listedAt         instant                    // when Metadata began to list this address
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
 	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
@@ -62,20 +62,20 @@ type broker struct {
 	epoch            int64 // raised by [Cluster.retireConnections]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
 	pinging          bool
-	pingedAt         int64
+	pingedAt         instant
 	state            brokerChange // the current state, see [broker.noteState]
 	previous         brokerChange
 	lastError        *BrokerError
 	lastSlowDNSError *BrokerError // slowDNSError caches its result here, so that BrokerStatus values can compare equal
-	refusedAt        int64        // when a dial last found nothing listening
+	refusedAt        instant      // when a dial last found nothing listening
 	recovered        bool         // a dial or a check in visits.go has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
-	loggedAt         int64
-	throttleLoggedAt int64
+	loggedAt         instant
+	throttleLoggedAt instant
 
 	handshake           *handshake // the certificate check in progress, or nil
-	certificateLoggedAt int64
+	certificateLoggedAt instant
 
 	visiting bool // visits.go is checking this address right now
 	visits   visits
@@ -89,8 +89,8 @@ func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCo
 
 // cost estimates how long one more caller would wait for this broker. It multiplies the latency by the number of
 // connections that would then be in use. All latencies below a millisecond count as equal.
-func (b *broker) cost() int64 {
-	return max(b.activity.latency.Load(), int64(time.Millisecond)) * int64(b.inUse+1)
+func (b *broker) cost() time.Duration {
+	return max(b.activity.latency.Load(), time.Millisecond) * time.Duration(b.inUse+1)
 }
 
 func (b *broker) dialSucceeded(cn *conn) {
@@ -100,7 +100,7 @@ func (b *broker) dialSucceeded(cn *conn) {
 	b.logRecovery()
 }
 
-func (c *Cluster) dialFailed(b *broker, err error, now int64) {
+func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 	b.noteError(err)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		b.refusedAt = now
@@ -140,10 +140,10 @@ func (b *broker) noteReleasedConn(cn *conn) {
 
 // logConnectFailure logs a failed connection at debug level, or as a warning if the cause is new and the broker has no
 // working connection. It warns at most once per warnEvery.
-func (b *broker) logConnectFailure(message string, err error, now int64) {
+func (b *broker) logConnectFailure(message string, err error, now instant) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
-	recent := b.loggedAt != 0 && now-b.loggedAt <= int64(warnEvery)
+	recent := b.loggedAt != 0 && now.Sub(b.loggedAt) <= warnEvery
 	why, _ := kafkaconn.Parts(err) // compare only the cause: an expired certificate's full error includes the current time
 	if !works && !recent && (!b.logged || why != b.loggedError) {
 		level = slog.LevelWarn
@@ -153,8 +153,8 @@ func (b *broker) logConnectFailure(message string, err error, now int64) {
 }
 
 // logThrottle warns that a client quota is throttling us, at most once per warnEvery.
-func (b *broker) logThrottle(d time.Duration, clientID string, now int64) {
-	if b.throttleLoggedAt == 0 || now-b.throttleLoggedAt > int64(warnEvery) {
+func (b *broker) logThrottle(d time.Duration, clientID string, now instant) {
+	if b.throttleLoggedAt == 0 || now.Sub(b.throttleLoggedAt) > warnEvery {
 		b.throttleLoggedAt = now
 		b.log.Warn("the broker is throttling coordsvc because of a client quota; if the broker has spare capacity, raise the quota for coordsvc's user or client id", "for", d.Round(time.Millisecond), "client_id", clientID)
 	}

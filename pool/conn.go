@@ -12,10 +12,10 @@ type conn struct {
 	*kafkaconn.Conn
 	accepted       bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]
 	epoch          int64                   // broker.epoch when the dial began; if the two differ, the connection isn't reused
-	opened         int64                   // when the dial began
-	expires        int64                   // when the connection reaches its maximum age
-	respondedAt    int64                   // when the last response came; only the lease's holder writes this
-	idleSince      int64                   // when the connection last became idle
+	opened         instant                 // when the dial began
+	expires        instant                 // when the connection reaches its maximum age
+	respondedAt    instant                 // when the last response came; only the lease's holder writes this
+	idleSince      instant                 // when the connection last became idle
 	closeOnRelease bool                    // set by [Lease.Retire]
 	awaitsResponse bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
 	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
@@ -40,8 +40,8 @@ const staleAfter = 10 * time.Millisecond
 
 // expired returns the reason why the pool must close an idle connection. If the connection is still usable, the result is
 // the constant keep.
-func (c *conn) expired(now int64, cfg *Config) closeReason {
-	idle := time.Duration(now - c.idleSince)
+func (c *conn) expired(now instant, cfg *Config) closeReason {
+	idle := now.Sub(c.idleSince)
 	switch {
 	case now > c.expires:
 		return closedLifetime

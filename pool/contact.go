@@ -59,7 +59,7 @@ func (c *Cluster) Contact(node int32) Contact {
 	return Contact{Dropped: dropped}
 }
 
-func (c *Cluster) contactOf(b *broker, now int64) Contact {
+func (c *Cluster) contactOf(b *broker, now instant) Contact {
 	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now), Stalled: b.stalledFor(now)}
 	contact.Connecting = b.activity.connectingFor(now)
 	contact.DNSError = b.dnsError()
@@ -75,7 +75,7 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 }
 
 // DialTime returns how long the last successful dial took, including TLS and the login.
-func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
+func (c *Cluster) DialTime() time.Duration { return c.dialTook.Load() }
 
 // lostAfter is how long [Cluster.Lost] lets a dial hang before it reports the broker as lost. Slow links need more time,
 // so the full limit is lostAfter + 2 × [Cluster.DialTime]. The limit applies only to dials that are still pending, not to
@@ -112,7 +112,7 @@ func (c *Cluster) Lost() (lost []LostBroker) {
 // whyLost returns why [Cluster.Lost] should report the broker, or "" if it should not. A broker counts as lost only if a
 // new dial has gone unanswered. Silence on an existing connection is not enough, because a firewall may have dropped just
 // that connection.
-func (c *Cluster) whyLost(b *broker, now int64) string {
+func (c *Cluster) whyLost(b *broker, now instant) string {
 	dialed := b.activity.unansweredDial()
 	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
 		return ""

@@ -40,9 +40,9 @@ const reconnectPause = 20 * time.Second
 // A broker starts as trusted. The list of a broker that is stale or not trusted says nothing about the other brokers,
 // unless that list has just changed.
 type membership struct {
-	cutOff         bool  // the state is "cut off"
-	mayBeReplaced  bool  // the state is "cut off" or "may be replaced"
-	reconnectAfter int64 // when the pool may close the connections again, see reconnectPause
+	cutOff         bool    // the state is "cut off"
+	mayBeReplaced  bool    // the state is "cut off" or "may be replaced"
+	reconnectAfter instant // when the pool may close the connections again, see reconnectPause
 
 	lastBrokerList brokerList  // the brokers in this broker's latest Metadata response
 	agreesWith     *sharedList // lastBrokerList, but comparable by pointer; nil if it lacks the broker's own address
@@ -89,7 +89,7 @@ func (m *membership) forgetOwnList() {
 func (m *membership) mayBeRestarting() { m.peerList = peerList{} }
 
 // setCutOff moves to the next state, and reports whether the pool must now close the broker's connections.
-func (m *membership) setCutOff(cutOff bool, now int64) (mustReconnect bool) {
+func (m *membership) setCutOff(cutOff bool, now instant) (mustReconnect bool) {
 	m.cutOff = cutOff
 	if cutOff {
 		m.mayBeReplaced = true
@@ -100,7 +100,7 @@ func (m *membership) setCutOff(cutOff bool, now int64) (mustReconnect bool) {
 	}
 
 	m.mayBeReplaced = false
-	m.reconnectAfter = now + int64(reconnectPause)
+	m.reconnectAfter = now.Add(reconnectPause)
 	return true
 }
 

@@ -210,7 +210,7 @@ func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.
 func TestOldConnectionsDoNotMakeANewBrokerLookCutOff(t *testing.T) {
 	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
 		c.mu.Lock()
-		c.byAddr[stubs[2].Addr()].membership.reconnectAfter = c.clock.now() + int64(time.Hour)
+		c.byAddr[stubs[2].Addr()].membership.reconnectAfter = c.clock.now().Add(time.Hour)
 		c.mu.Unlock()
 
 		all := []kafkawire.MetadataBroker{stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker()}

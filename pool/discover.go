@@ -30,11 +30,11 @@ const (
 
 // discover starts a Metadata refresh if one is due. It returns whether a refresh was started, and the time for the next
 // call of discover. The caller holds c.mu.
-func (c *Cluster) discover(now int64) (bool, int64) {
+func (c *Cluster) discover(now instant) (bool, instant) {
 	d := &c.discovery
 	switch {
 	case d.running:
-		return false, now + int64(refreshInterval) // the refresh wakes this goroutine when it ends
+		return false, now.Add(refreshInterval) // the refresh wakes this goroutine when it ends
 	case now < d.due:
 		return false, d.due
 	case now < d.pausedUntil:
@@ -43,7 +43,7 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 	d.running, d.begun = true, now
 	c.work.Add(1)
 	go c.refresh()
-	return true, now + int64(refreshInterval)
+	return true, now.Add(refreshInterval)
 }
 
 // refresh asks a broker for Metadata, updates the pool's brokers, and schedules the next refresh.
@@ -75,9 +75,9 @@ func (c *Cluster) refresh() {
 	if err == nil {
 		c.applyMetadata(resp, asked)
 		d.failures, d.foundNoBrokers = 0, c.discovered == 0
-		d.due = now + int64(jittered(refreshInterval))
+		d.due = now.Add(jittered(refreshInterval))
 		if d.foundNoBrokers || d.omittingSender != "" {
-			d.due = now + int64(refreshPause)
+			d.due = now.Add(refreshPause)
 		}
 		return
 	}
@@ -85,11 +85,11 @@ func (c *Cluster) refresh() {
 	d.failures++
 	d.lackedConnection, d.foundNoBrokers = asked == "", KindOf(err) == Unsupported
 	if d.foundNoBrokers { // some proxies have no Metadata
-		d.due = now + int64(jittered(refreshInterval))
+		d.due = now.Add(jittered(refreshInterval))
 		return
 	}
-	d.due = now + int64(dialBackoff.after(d.failures))
-	if at := c.respondedAt.Load(); at != 0 && time.Duration(now-at) > rebootstrapAfter {
+	d.due = now.Add(dialBackoff.after(d.failures))
+	if at := c.respondedAt.Load(); at != 0 && now.Sub(at) > rebootstrapAfter {
 		c.rebootstrap("no broker has responded for " + rebootstrapAfter.String())
 	}
 }

@@ -63,8 +63,8 @@ const (
 	shunExemptionPeriod = time.Second
 )
 
-// health decides whether the pool avoids a broker. Times are on the cluster's clock, and 0 means never. [Cluster.mu]
-// guards the fields that are not atomic.
+// health decides whether the pool avoids a broker. A time of 0 means never. [Cluster.mu] guards the fields that are not
+// atomic.
 type health struct {
 	activity  *activity
 	lateAfter time.Duration
@@ -72,14 +72,14 @@ type health struct {
 	connected   bool // the broker counts as reachable; cleared by a lost connection, or by a failed dial if none is open
 	accepted    bool // the broker has responded to more than ApiVersions, or authenticated us
 	failedDials int  // consecutive failed dials
-	noDialUntil int64
+	noDialUntil instant
 
-	failedAt       int64        // when a request last got no valid response
-	failedLookups  atomic.Int32 // consecutive failed lookups
-	lookupFailedAt int64        // when failedLookups was last raised
-	unhealthyUntil int64        // when the backoff after failed lookups ends
-	resolvedAt     atomic.Int64 // when the broker last returned a coordinator
-	shunnedUntil   int64
+	failedAt       instant           // when a request last got no valid response
+	failedLookups  atomic.Int32      // consecutive failed lookups
+	lookupFailedAt instant           // when failedLookups was last raised
+	unhealthyUntil instant           // when the backoff after failed lookups ends
+	resolvedAt     atomicOf[instant] // when the broker last returned a coordinator
+	shunnedUntil   instant
 }
 
 func newHealth(a *activity, requestTimeout time.Duration) health {
@@ -87,12 +87,12 @@ func newHealth(a *activity, requestTimeout time.Duration) health {
 }
 
 // avoid reports whether the pool should use this broker only as a last resort.
-func (h *health) avoid(now int64) bool {
+func (h *health) avoid(now instant) bool {
 	return h.unhealthy(now) || now < h.shunnedUntil || now < h.activity.throttledUntil.Load()
 }
 
 // unhealthy reports whether the broker has failed or stopped responding, and has not recovered since.
-func (h *health) unhealthy(now int64) bool {
+func (h *health) unhealthy(now instant) bool {
 	cannotConnect := !h.connected && h.failedDials > 0
 	lastRequestFailed := h.failedAt != 0 && h.activity.respondedAt.Load() <= h.failedAt
 	isInBackoff := now < h.unhealthyUntil
@@ -102,7 +102,7 @@ func (h *health) unhealthy(now int64) bool {
 }
 
 // mayDial reports whether a dial may begin.
-func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
+func (h *health) mayDial(now instant) bool { return now >= h.noDialUntil }
 
 // dialSucceeded records a new connection. wasAccepted is true if the broker has accepted our login on this connection, or
 // has answered a request other than ApiVersions. ApiVersions doesn't count, because a SASL listener answers it without a
@@ -127,7 +127,7 @@ func (h *health) recover() { h.connected, h.failedDials, h.noDialUntil = true, 0
 
 // dialFailed records a failed dial, and starts the backoff. If the pool still has connections to the broker
 // (hasConnections), we assume that the broker works, and is only refusing additional connections.
-func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
+func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now instant) {
 	h.failedDials++
 	pause := dialBackoff
 	switch kind {
@@ -137,7 +137,7 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 		pause = saslBackoff
 	default: // keep the short backoff, because the broker may be back at any moment
 	}
-	h.noDialUntil = now + int64(pause.after(h.failedDials))
+	h.noDialUntil = now.Add(pause.after(h.failedDials))
 	h.connected = h.connected && hasConnections
 }
 
@@ -155,12 +155,12 @@ func (h *health) closedWithoutResponse() bool {
 }
 
 // requestFailed notes a request that timed out, or whose response was invalid.
-func (h *health) requestFailed(now int64) { h.failedAt = now }
+func (h *health) requestFailed(now instant) { h.failedAt = now }
 
 // lookupFailed records that a caller's request failed. After two or more failures in a row, the broker counts as unhealthy
 // for a while. Requests that were in flight together tend to fail together, so they count as one failure. waitingSince is
 // when the caller began to wait for the response, and wasClosed says whether the broker closed the connection.
-func (h *health) lookupFailed(waitingSince int64, wasClosed bool, now int64) {
+func (h *health) lookupFailed(waitingSince instant, wasClosed bool, now instant) {
 	if h.lookupFailedAt != 0 && waitingSince <= h.lookupFailedAt {
 		return
 	}
@@ -169,9 +169,9 @@ func (h *health) lookupFailed(waitingSince int64, wasClosed bool, now int64) {
 	if repeats == 0 {
 		return
 	}
-	h.unhealthyUntil = now + int64(lookupBackoff.after(repeats))
+	h.unhealthyUntil = now.Add(lookupBackoff.after(repeats))
 	if wasClosed && h.resolvedAt.Load() == 0 && h.mayDial(now) {
-		h.noDialUntil = now + int64(dialBackoff.after(repeats)) // otherwise each lookup would cost a dial
+		h.noDialUntil = now.Add(dialBackoff.after(repeats)) // otherwise each lookup would cost a dial
 	}
 }
 
@@ -183,13 +183,13 @@ func (h *health) lookupSucceeded() {
 }
 
 // resolved notes that the broker returned a coordinator. It needs no lock.
-func (h *health) resolved(now int64) { h.resolvedAt.Store(now) }
+func (h *health) resolved(now instant) { h.resolvedAt.Store(now) }
 
 // shun makes the pool avoid the broker for a while (see shunFor and [Cluster.Shun]). It does nothing if the broker has
 // just returned a coordinator, because such a broker works.
-func (h *health) shun(now int64) {
-	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunExemptionPeriod) {
-		h.shunnedUntil = now + int64(shunFor)
+func (h *health) shun(now instant) {
+	if at := h.resolvedAt.Load(); at == 0 || now.Sub(at) > shunExemptionPeriod {
+		h.shunnedUntil = now.Add(shunFor)
 	}
 }
 
@@ -206,6 +206,4 @@ func (b backoff) after(failures int) time.Duration {
 }
 
 // jittered changes d by a random amount of up to 20%, so that coordsvc instances don't all act at the same moment.
-func jittered(d time.Duration) time.Duration {
-	return time.Duration(float64(d) * (0.8 + 0.4*rand.Float64()))
-}
+func jittered(d time.Duration) time.Duration { return scaled(d, 0.8+0.4*rand.Float64()) }

@@ -1,7 +1,6 @@
 package pool
 
 import (
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,12 +10,12 @@ import (
 // A healthRig holds one broker's health state, together with a current time that the test controls.
 type healthRig struct {
 	health
-	now int64
+	now instant
 }
 
 func newHealthRig() *healthRig {
-	r := &healthRig{now: int64(time.Hour)}
-	r.health = newHealth(&activity{clock: clock{time.Now()}, clusterServedAt: new(atomic.Int64)}, 10*time.Second)
+	r := &healthRig{now: instant(time.Hour)}
+	r.health = newHealth(&activity{clock: clock{time.Now()}, clusterServedAt: new(atomicOf[instant])}, 10*time.Second)
 	r.dialSucceeded(true)
 	return r
 }
@@ -76,11 +75,11 @@ func TestKindOfFailureDeterminesHowLongThePoolAvoidsABroker(t *testing.T) {
 		{name: "a request without a response", happens: func(r *healthRig) { r.requestFailed(r.now) }, avoided: forever,
 			recovers: func(r *healthRig) { r.activity.respondedAt.Store(r.now + 1) }, unhealthy: true},
 		{name: "a late response", happens: func(r *healthRig) {
-			r.activity.waitingSince.Store(r.now - int64(lateAfter) - 1)
+			r.activity.waitingSince.Store(r.now.Add(-lateAfter - 1))
 			r.activity.inFlight.Store(1)
 		}, avoided: forever, recovers: func(r *healthRig) { r.activity.waitingSince.Store(r.now) }, unhealthy: true},
 		{name: "a response that is not late yet", happens: func(r *healthRig) {
-			r.activity.waitingSince.Store(r.now - int64(lateAfter))
+			r.activity.waitingSince.Store(r.now.Add(-lateAfter))
 			r.activity.inFlight.Store(1)
 		}},
 		{name: "a failed lookup", happens: failLookups(true, 1)},
@@ -100,19 +99,19 @@ func TestKindOfFailureDeterminesHowLongThePoolAvoidsABroker(t *testing.T) {
 			}
 		}},
 		{name: "a quota", happens: func(r *healthRig) {
-			r.activity.throttledUntil.Store(r.now + int64(2*time.Second))
+			r.activity.throttledUntil.Store(r.now.Add(2 * time.Second))
 			r.activity.waitingSince.Store(r.now)
 			r.activity.inFlight.Store(1)
 		}, avoided: 2 * time.Second},
 		{name: "Shun", happens: func(r *healthRig) { r.shun(r.now) }, avoided: 5 * time.Second},
 		{name: "Shun after a recent coordinator", happens: func(r *healthRig) {
 			r.resolved(r.now)
-			r.now += int64(time.Second)
+			r.now = r.now.Add(time.Second)
 			r.shun(r.now)
 		}},
 		{name: "Shun after an old coordinator", happens: func(r *healthRig) {
 			r.resolved(r.now)
-			r.now += int64(time.Second) + 1
+			r.now = r.now.Add(time.Second + 1)
 			r.shun(r.now)
 		}, avoided: 5 * time.Second},
 	} {
@@ -120,17 +119,17 @@ func TestKindOfFailureDeterminesHowLongThePoolAvoidsABroker(t *testing.T) {
 			r := newHealthRig()
 			c.happens(r)
 
-			lasts := func(name string, holds func(now int64) bool, d time.Duration) {
+			lasts := func(name string, holds func(now instant) bool, d time.Duration) {
 				t.Helper()
 				require.Equal(t, d > 0, holds(r.now), name)
 				if d > 0 && d != forever {
-					require.True(t, holds(r.now+int64(d)*79/100), "%s: ended before %s", name, d)
-					require.False(t, holds(r.now+int64(d)*121/100), "%s: lasts longer than %s", name, d)
+					require.True(t, holds(r.now.Add(d*79/100)), "%s: ended before %s", name, d)
+					require.False(t, holds(r.now.Add(d*121/100)), "%s: lasts longer than %s", name, d)
 				}
 			}
 
 			lasts("avoided", r.avoid, c.avoided)
-			lasts("no dial", func(now int64) bool { return !r.mayDial(now) }, c.noDial)
+			lasts("no dial", func(now instant) bool { return !r.mayDial(now) }, c.noDial)
 			require.Equal(t, c.unhealthy, r.unhealthy(r.now))
 			if c.recovers != nil {
 				c.recovers(r)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
@@ -36,7 +35,7 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 //   - The pool has started over, and doesn't know yet which cluster the addresses lead to.
 //   - The pool may start over soon: it knows its cluster's id, but half of the 15 seconds have passed without a response.
 func (c *Cluster) MaySwitch() bool {
-	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
+	silence := c.clock.now().Sub(c.respondedAt.Load())
 
 	// The pool starts over once it has had no response for rebootstrapAfter, and may then find another cluster. Warn callers
 	// after half that time, because a request that begins now may be retried after the pool has started over.

@@ -130,7 +130,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.sent = time.Now()
 	ln.lookup = lookupOf(l, req)
 	ln.work = expectedWork(req)
-	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
+	ln.allowance = 2 * l.broker.activity.latency.Load()
 
 	// A timer marks the request as overdue if it stays unanswered, and everyone waiting for the lane then gets an error. If
 	// the request needs ZooKeeper, a delay suggests an outage, so start the timer now. Any other request may be slow just

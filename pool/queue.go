@@ -39,7 +39,7 @@ func (w *waiter) needsOtherBroker(node int32) bool {
 type grant struct {
 	b    *broker
 	res  *puddle.Resource[*conn]
-	when int64 // when the connection was granted, on the cluster's clock
+	when instant // when the connection was granted
 	err  error
 }
 
@@ -243,7 +243,7 @@ const (
 	rankNone                        // worse than any broker; a search starts with this rank
 )
 
-func (c *Cluster) rank(b *broker, want *Want, now int64) int {
+func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 	callerAvoids := slices.Contains(want.Avoid, b.addr)
 	switch {
 	case b.health.avoid(now):
@@ -269,7 +269,7 @@ func (c *Cluster) isFallback(b *broker) bool { return c.discovered > 0 && !b.dis
 // nextIdle chooses the broker whose idle connection a caller should get, or returns nil if the caller must
 // wait. Among the connected brokers that suit want, it considers only those with the best rank (see
 // [Cluster.rank]). The caller holds c.mu.
-func (c *Cluster) nextIdle(want *Want, now int64) *broker {
+func (c *Cluster) nextIdle(want *Want, now instant) *broker {
 	c.rotation++
 	var next *broker
 	best := rankNone
@@ -297,7 +297,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 }
 
 // takeFrom takes one of b's idle connections. There must be at least one. The caller holds c.mu.
-func (c *Cluster) takeFrom(b *broker, want *Want, now int64) grant {
+func (c *Cluster) takeFrom(b *broker, want *Want, now instant) grant {
 	res, err := b.pool.Acquire(context.Background())
 	if err != nil {
 		return grant{err: errClosed()} // puddle fails here only if it is closed
@@ -381,7 +381,7 @@ func (c *Cluster) dialForWaiters(node int32) {
 // dialForSpecificBrokers starts dials for the waiters that each need a particular broker. It returns the number of waiters
 // that accept any broker, for [Cluster.dialForWaiters]. The parameter node is a filter: waiters that ask for another
 // broker id are skipped. With NoNode, no waiter is skipped.
-func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
+func (c *Cluster) dialForSpecificBrokers(node int32, now instant) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
 		if w.needsOtherBroker(node) {
@@ -403,7 +403,7 @@ func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 }
 
 // nextDial returns the broker to dial for a waiter, or nil. The caller holds c.mu.
-func (c *Cluster) nextDial(want *Want, now int64) *broker {
+func (c *Cluster) nextDial(want *Want, now instant) *broker {
 	connectedRank := rankNone // the best rank among the brokers that have an open connection
 	brokers := c.candidates(want)
 	for _, b := range brokers {
@@ -446,7 +446,7 @@ func (c *Cluster) failUnservable(node int32) {
 	}
 }
 
-func (c *Cluster) canBeServed(want *Want, now int64) bool {
+func (c *Cluster) canBeServed(want *Want, now instant) bool {
 	for _, b := range c.candidates(want) {
 		if want.accepts(b) && (b.open() > 0 || b.dialing > 0 || c.mayDial(b, now)) {
 			return true
@@ -547,7 +547,7 @@ func (c *Cluster) notListed(want *Want) error {
 //
 // A dial can take a long time if b is down or hung. Starting more dials would then only add to the stuck ones. So while a
 // dial to b is in progress, another may start only in the cases below.
-func (c *Cluster) mayDial(b *broker, now int64) bool {
+func (c *Cluster) mayDial(b *broker, now instant) bool {
 	const few = 3
 
 	hasRoom := b.open()+b.dialing < c.cfg.MaxConnectionsPerBroker

@@ -48,7 +48,7 @@ func (c *Cluster) NameQuota(err error, want Want) error {
 
 func (c *Cluster) isThrottling(b *broker) bool {
 	until := b.activity.throttledUntil.Load()
-	return until != 0 && c.clock.now() < until+int64(quotaCountsFor)
+	return until != 0 && c.clock.now() < until.Add(quotaCountsFor)
 }
 
 // isPlainTimeout reports whether err is a timeout that is not yet explained by an OverdueError or a QuotaError.

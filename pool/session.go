@@ -7,13 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. The times are
-// readings of the pool's [clock], in nanoseconds, and 0 means never.
+// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. A time of 0
+// means never.
 type session struct {
 	mechanism  string
-	expiringAt int64 // from this time on, a refused request may mean that the session has expired
-	renewAt    int64 // when to re-authenticate
-	endsAt     int64
+	expiringAt instant // from this time on, a refused request may mean that the session has expired
+	renewAt    instant // when to re-authenticate
+	endsAt     instant
 }
 
 const (
@@ -37,28 +37,28 @@ func newSession(of kafkaconn.Session, clock clock) *session {
 	switch {
 	case of.Lifetime == 0:
 	case of.Lifetime < minSession:
-		s.renewAt = begun + int64(renewalPause)
+		s.renewAt = begun.Add(renewalPause)
 	default:
-		s.expiringAt = begun + int64(0.8*float64(of.Lifetime))
-		s.renewAt = begun + int64((0.85+0.1*rand.Float64())*float64(of.Lifetime))
-		s.endsAt = begun + int64(of.Lifetime)
+		s.expiringAt = begun.Add(scaled(of.Lifetime, 0.8))
+		s.renewAt = begun.Add(scaled(of.Lifetime, 0.85+0.1*rand.Float64()))
+		s.endsAt = begun.Add(of.Lifetime)
 	}
 	return s
 }
 
-func (s *session) expiring(now int64) bool {
+func (s *session) expiring(now instant) bool {
 	return s != nil && s.expiringAt != 0 && now >= s.expiringAt
 }
-func (s *session) due(now int64) bool  { return s != nil && s.renewAt != 0 && now >= s.renewAt }
-func (s *session) over(now int64) bool { return s != nil && s.endsAt != 0 && now >= s.endsAt }
+func (s *session) due(now instant) bool  { return s != nil && s.renewAt != 0 && now >= s.renewAt }
+func (s *session) over(now instant) bool { return s != nil && s.endsAt != 0 && now >= s.endsAt }
 
 // status returns the values for [BrokerStatus.Mechanism] and [BrokerStatus.RenewIn].
-func (s *session) status(now int64) (mechanism string, renewIn *time.Duration) {
+func (s *session) status(now instant) (mechanism string, renewIn *time.Duration) {
 	if s == nil {
 		return "", nil
 	}
 	if s.renewAt != 0 {
-		in := time.Duration(max(0, s.renewAt-now))
+		in := max(0, s.renewAt.Sub(now))
 		renewIn = &in
 	}
 	return s.mechanism, renewIn

@@ -39,16 +39,16 @@ func (c *Cluster) mayBeStale(b *broker) bool {
 //
 // A round and a Metadata refresh take turns, because together they would need a second connection to a broker that is
 // otherwise idle. Neither waits longer than lateAfter, so that a hung broker can't hold up both.
-func (c *Cluster) startRoundIfDue(now int64) int64 {
+func (c *Cluster) startRoundIfDue(now instant) instant {
 	if now < c.offsetsDue {
 		return c.offsetsDue
 	}
-	if latest := c.offsetsDue + int64(lateAfter); c.discovery.running && now < latest {
+	if latest := c.offsetsDue.Add(lateAfter); c.discovery.running && now < latest {
 		return latest // the refresh wakes this goroutine when it ends
 	}
 
-	c.discovery.pausedUntil = now + int64(lateAfter)
-	c.offsetsDue = math.MaxInt64
+	c.discovery.pausedUntil = now.Add(lateAfter)
+	c.offsetsDue = endOfTime
 	c.work.Go(c.runRound)
 	return c.offsetsDue
 }
@@ -60,7 +60,7 @@ func (c *Cluster) runRound() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.discovery.pausedUntil = 0
-	c.offsetsDue = c.clock.now() + int64(offsetsInterval)
+	c.offsetsDue = c.clock.now().Add(offsetsInterval)
 	c.wake()
 }
 

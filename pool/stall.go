@@ -13,8 +13,8 @@ import (
 // ApiVersions request that precedes the login. So only a response on a fully established connection shows that the broker
 // works again.
 type stall struct {
-	since       int64 // when the pool opened the first connection that got no response
-	connections int   // how many connections have timed out since then
+	since       instant // when the pool opened the first connection that got no response
+	connections int     // how many connections have timed out since then
 }
 
 // minStalledConnections is how many new connections must open and then time out before the pool reports a [stall]. It is
@@ -24,7 +24,7 @@ const minStalledConnections = 2
 
 // noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection
 // that failed. The caller holds c.mu.
-func (c *Cluster) noteStall(b *broker, openedAt int64, err error) {
+func (c *Cluster) noteStall(b *broker, openedAt instant, err error) {
 	served := b.activity.servedAt.Load()
 	netErr, isNetErr := errors.AsType[net.Error](err)
 	switch kind := KindOf(err); {
@@ -44,10 +44,10 @@ func (c *Cluster) noteStall(b *broker, openedAt int64, err error) {
 
 // stalledFor returns how long the broker has been accepting connections without answering requests on them. It returns 0
 // if the broker is not in such a [stall]. The caller holds the cluster's lock.
-func (b *broker) stalledFor(now int64) time.Duration {
+func (b *broker) stalledFor(now instant) time.Duration {
 	hasEnded := b.stall.since <= b.activity.servedAt.Load()
 	if hasEnded || b.stall.connections < minStalledConnections {
 		return 0
 	}
-	return time.Duration(now - b.stall.since)
+	return now.Sub(b.stall.since)
 }

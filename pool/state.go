@@ -16,18 +16,18 @@ import (
 type Cluster struct {
 	cfg            Config
 	clock          clock
-	respondedAt    atomic.Int64 // when any broker last responded on a ready connection; 0: never
+	respondedAt    atomicOf[instant] // when any broker last responded on a ready connection; 0: never
 	count          counters
 	logRate        lograte.Limiter
 	id             identity
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
-	noIDsUntil     atomic.Int64                     // a broker refused to show its configs; don't ask again until then
-	idsPausedUntil atomic.Int64                     // until when not to ask any broker for its id, see IDsPaused
-	noProbesUntil  atomic.Int64                     // ACLs denied the requests of askByGroups; don't retry until then
+	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
+	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
+	noProbesUntil  atomicOf[instant]                // ACLs denied the requests of askByGroups; don't retry until then
 	idsDenied      atomic.Bool                      // the result of IDsDenied
-	dialTook       atomic.Int64                     // the duration of the last successful dial
+	dialTook       atomicOf[time.Duration]          // the duration of the last successful dial
 
 	connections *kafkaconn.Config // the settings for new connections
 	zooKeeper   *lane             // the lane for requests that need ZooKeeper, shared by all brokers
@@ -54,17 +54,17 @@ type Cluster struct {
 	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
-	renewalAt    int64               // when the next SASL session must be renewed, or 0
-	warmAt       int64               // a time that paces background dials; each dial moves it backgroundDialEvery ahead
-	prepareUntil int64               // when the effect of [Cluster.Prepare] ends
+	renewalAt    instant             // when the next SASL session must be renewed, or 0
+	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
+	prepareUntil instant             // when the effect of [Cluster.Prepare] ends
 	waiters      list.List
 	discovery    discovery
 	open         map[*conn]struct{}  // all connections, idle or in use
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
-	replacedSilentAt int64 // when the pool last replaced a connection that got no responses, see alive.go
-	offsetsDue       int64 // when the next round of stale.go is due, or math.MaxInt64 during a round
-	hasStaleBroker   bool  // a discovered broker is stale; [Cluster.publishCutOff] keeps this up to date
+	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
+	offsetsDue       instant // when the next round of stale.go is due, or endOfTime during a round
+	hasStaleBroker   bool    // a discovered broker is stale; [Cluster.publishCutOff] keeps this up to date
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
@@ -82,10 +82,10 @@ func (c *Cluster) wake() {
 // discovery is the state of the Metadata refresh. [Cluster.mu] guards it.
 type discovery struct {
 	running          bool
-	due              int64
-	pausedUntil      int64 // until when a refresh waits for a round of stale.go, see [Cluster.startRoundIfDue]
-	begun            int64 // when the last refresh began
-	appliedAt        int64 // when the pool last used a Metadata response
+	due              instant
+	pausedUntil      instant // until when a refresh waits for a round of stale.go, see [Cluster.startRoundIfDue]
+	begun            instant // when the last refresh began
+	appliedAt        instant // when the pool last used a Metadata response
 	failures         int
 	lackedConnection bool // the last refresh got no connection, so the next new connection triggers a refresh
 	foundNoBrokers   bool // the last refresh found that Metadata is not offered, or lists no broker yet
@@ -107,7 +107,7 @@ const refreshPause = time.Second
 
 // refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. Each refresh
 // may need a new connection, so early refreshes start at least refreshPause apart, even in a burst of failures.
-func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
+func (d *discovery) refreshSoon(now instant) { d.due = min(d.due, max(now, d.begun.Add(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.
 type departure struct {

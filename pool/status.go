@@ -92,7 +92,7 @@ func (c *Cluster) Status() ClusterStatus {
 		s.ID = *id
 	}
 	if at := c.respondedAt.Load(); at != 0 {
-		s.LastResponse = c.clock.start.Add(time.Duration(at))
+		s.LastResponse = c.clock.start.Add(at.Sub(0))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -215,7 +215,7 @@ func (c *Cluster) Connections() int { return c.Known() * c.cfg.MaxConnectionsPer
 
 // noteState brings b.state up to date. The background goroutine calls it regularly, so that the recorded time of a
 // change does not depend on when someone asks for the status.
-func (b *broker) noteState(now int64) {
+func (b *broker) noteState(now instant) {
 	isOnlyUnused := !b.discovered && b.recovered && b.health.connected // an unused bootstrap address isn't down
 
 	var state BrokerState
@@ -251,7 +251,7 @@ type brokerChange struct {
 	since time.Time
 }
 
-func (b *broker) status(now int64) BrokerStatus {
+func (b *broker) status(now instant) BrokerStatus {
 	b.noteState(now)
 	s := BrokerStatus{
 		NodeID: b.node.Load(), Host: b.host, Port: b.port, Rack: b.rack,

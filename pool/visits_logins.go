@@ -37,7 +37,7 @@ const (
 type logins struct {
 	haveWorked        bool          // a login at this address has succeeded before
 	wasClosed         bool          // the last connection closed during the login
-	refusedUntil      int64         // when the pause after a refused login ends; 0 if there is no pause
+	refusedUntil      instant       // when the pause after a refused login ends; 0 if there is no pause
 	pause             time.Duration // the length of the last pause; 0 after a successful login
 	refusedCredential string        // the refused password or token, if any; cleared if the issuer won't give a new one
 	refusedByIssuer   bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
@@ -45,7 +45,7 @@ type logins struct {
 
 // beginPause starts a pause after a refused login. During the pause, [Cluster.visit] logs in at this address only if the
 // password or token has changed (see [Cluster.mayLogIn]).
-func (l *logins) beginPause(now int64) {
+func (l *logins) beginPause(now instant) {
 	switch {
 	// Use the longest pause right away if a token endpoint, a KDC or AWS refused the credentials, or if no login at this
 	// address has ever worked.
@@ -60,7 +60,7 @@ func (l *logins) beginPause(now int64) {
 		l.pause = longLoginPause
 	}
 
-	l.refusedUntil = now + int64(l.pause)
+	l.refusedUntil = now.Add(l.pause)
 }
 
 // noteLogin records the result of the SASL login on a new connection to b, and reports whether the login was refused. A

@@ -109,7 +109,7 @@ func TestBootstrapBrokersAreMarkedDownWhileTheyRejectThePassword(t *testing.T) {
 func TestBurstOfRejectedLoginsDoesNotEscalateTheBackoff(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
-		l.beginPause(int64(second+1) * int64(time.Second))
+		l.beginPause(instant(0).Add(time.Duration(second+1) * time.Second))
 	}
 
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)

@@ -59,13 +59,13 @@ const prepareFor = 5 * time.Second
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.prepareUntil = c.clock.now() + int64(prepareFor)
+	c.prepareUntil = c.clock.now().Add(prepareFor)
 	c.wake()
 }
 
 // needsPreparedDial reports whether to open another connection to b because of a recent call to [Cluster.Prepare]. The
 // caller holds c.mu.
-func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
+func (c *Cluster) needsPreparedDial(b *broker, now instant) bool {
 	works := b.open() > 0 && !b.health.unhealthy(now)
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.yieldingLimit() && c.mayDial(b, now)
 }
