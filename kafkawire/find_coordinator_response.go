@@ -136,26 +136,6 @@ func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) err
 	return m.decode(src, v, 2*keys+1)
 }
 
-// DecodeSharing is like DecodeFor, but takes the request's keys instead of their number. A response below v4 doesn't
-// repeat the key, so DecodeSharing sets the coordinator's Key to keys[0]. If keys is nil, DecodeSharing just calls Decode.
-//
-// Deprecated: use DecodeFor. The last argument has no effect.
-func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []string, _ *Hosts) error {
-	if keys == nil {
-		return m.Decode(src, v)
-	}
-	err := m.DecodeFor(src, v, len(keys))
-	if err == nil && v < FirstBatched && len(keys) > 0 {
-		m.Coordinators[0].Key = keys[0]
-	}
-	return err
-}
-
-// Hosts is an empty placeholder for the last argument of DecodeSharing.
-//
-// Deprecated: it has no effect.
-type Hosts struct{}
-
 func (m *FindCoordinatorResponse) decode(src []byte, v Version, maxRows int) error {
 	r := reader{src: src, message: "FindCoordinatorResponse", version: v}
 	r.startBody(APIKeyFindCoordinator)

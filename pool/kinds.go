@@ -148,13 +148,3 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsZooKeeper = true
 	l.expectsSlow = true
 }
-
-// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response then doesn't
-// count against the broker's health. The size limit for a response rises to 32 MiB. If the context has an [Admit]
-// function, it rises to 1 GiB instead. ListGroups and ListTransactions keep their own limit, [Config.MaxListBytes].
-//
-// Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
-func (l *Lease) ExpectSlow() {
-	l.mustBeHeld("ExpectSlow")
-	l.expectsSlow = true
-}
