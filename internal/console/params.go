@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -53,9 +54,10 @@ func (p *page) readParams() (err error) {
 // dropBrackets renames parameters such as keys[] and keys[0], because the pages read some lists themselves. It leaves a
 // keys[] without a value for [page.fill] to refuse.
 func (p *page) dropBrackets() {
-	for _, name := range slices.Sorted(maps.Keys(p.params)) {
+	byIndex := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(p.params), byIndex) {
 		plain := spelling.WithoutBrackets(name)
-		mayBeEmptyList := name == plain+"[]" && p.params.Get(name) == ""
+		mayBeEmptyList := name == plain+"[]" && slices.Contains(p.params[name], "")
 		if plain != name && !mayBeEmptyList {
 			p.params[plain] = append(p.params[plain], p.params[name]...)
 			p.params.Del(name)

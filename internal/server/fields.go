@@ -66,8 +66,11 @@ func (f *requestFields) findParameter(name, value string) (protoreflect.FieldDes
 	case !field.IsList():
 		return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown query parameter %q: %s is not a list, so leave out the brackets", clip(name), plain)
 	case name == plain+"[]" && value == "": // Ruby's libraries send this for an empty list
-		return nil, refuseField("UNKNOWN_FIELD", name,
-			"the query parameter %q has no value: leave it out for an empty list, or write %s= for an empty string", name, plain)
+		advice := "leave it out for an empty list"
+		if plain == "keys" {
+			advice += ", or write keys= for the empty key"
+		}
+		return nil, refuseField("UNKNOWN_FIELD", name, "the query parameter %q has no value: %s", name, advice)
 	default:
 		return field, nil
 	}

@@ -126,7 +126,7 @@ func TestRESTAnswersValidRequestsAndRejectsInvalidOnesWithAReason(t *testing.T) 
 		{name: "parameter of another RPC", method: "GET", target: "/v1/coordinator?keys=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean key?"}},
 		{name: "parameter unlike any known name", method: "GET", target: "/v1/coordinator?key=a&pretty=true", status: 400, reason: "UNKNOWN_FIELD", says: []string{"keyType, key, timeout, readOnly, explain or cluster"}},
 		{name: "Ruby's empty list", method: "GET", target: "/v1/coordinators?keys%5B%5D", status: 400, reason: "UNKNOWN_FIELD", says: []string{"leave it out for an empty list"}},
-		{name: "Ruby's empty list with an equals sign", method: "GET", target: "/v1/coordinators?keys[]=", status: 400, reason: "UNKNOWN_FIELD", says: []string{"write keys= for an empty string"}},
+		{name: "Ruby's empty list with an equals sign", method: "GET", target: "/v1/coordinators?keys[]=", status: 400, reason: "UNKNOWN_FIELD", says: []string{"write keys= for the empty key"}},
 		{name: "brackets on a single value", method: "GET", target: "/v1/coordinator?key[]=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"key is not a list"}},
 		{name: "nested list", method: "GET", target: "/v1/coordinators?keys[0][]=a", status: 400, reason: "UNKNOWN_FIELD"},
 		{name: "map syntax", method: "GET", target: "/v1/coordinators?keys[a]=b", status: 400, reason: "UNKNOWN_FIELD"},
