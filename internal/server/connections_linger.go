@@ -35,7 +35,8 @@ func (s *lingeringSocket) Close() error {
 }
 
 // CloseWrite tells the client that nothing more follows. If the client may still be sending a body, it lingers first,
-// because a TCP proxy such as nginx's would close both directions, and so reset the client's connection.
+// because a TCP proxy such as nginx's would close both directions, and so reset the client's connection. We don't learn
+// of the body of a malformed request, which net/http refuses by itself.
 func (s *lingeringSocket) CloseWrite() error {
 	if s.listener.conns.mayBeSending(s.TCPConn) {
 		s.lingered.Do(s.linger)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -112,6 +113,46 @@ func TestOnlyAnUnreadLongBodyKeepsOurDirectionOpen(t *testing.T) {
 		r.conns.mu.Unlock()
 		require.Len(t, ours, 1)
 		require.Equal(t, c.staysOpen, r.conns.mayBeSending(ours[0]), c.name)
+	}
+}
+
+func TestEndingOurDirectionWaitsOnlyForAClientThatMayBeSending(t *testing.T) {
+	port, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	conns := newConnections(10, slog.New(slog.DiscardHandler))
+	listener := conns.listener(port, restPort)
+	defer listener.Close()
+
+	post := func(length int64) *http.Request { return &http.Request{ProtoMajor: 1, ContentLength: length} }
+	for _, c := range []struct {
+		name         string
+		request      *http.Request
+		isFollowedUp bool
+		leavesUnread string
+	}{
+		{"a long body", post(largeRequestBytes + 1), false, ""},
+		{"a body of unknown length", post(-1), false, ""},
+		{"a short body", post(largeRequestBytes), false, "more"},
+		{"a long body before the latest request", post(largeRequestBytes + 1), true, "more"},
+	} {
+		theirs, err := net.Dial("tcp", port.Addr().String())
+		require.NoError(t, err)
+		_, err = io.WriteString(theirs, "more")
+		require.NoError(t, err)
+		require.NoError(t, theirs.Close())
+		ours, err := listener.Accept()
+		require.NoError(t, err)
+
+		noteUnreadBody(c.request.WithContext(conns.restContext(t.Context(), ours)))
+		if c.isFollowedUp {
+			conns.followHTTP(ours, http.StateActive)
+		}
+		require.NoError(t, ours.(*lingeringSocket).CloseWrite())
+
+		unread, err := io.ReadAll(ours)
+		require.NoError(t, err)
+		require.Equal(t, c.leavesUnread, string(unread), c.name)
+		require.NoError(t, ours.Close())
 	}
 }
 

@@ -117,7 +117,7 @@ func TestOldHTTP2ConnectionEndsOnceItsCertificateIsRefused(t *testing.T) {
 	require.Equal(t, http.StatusOK, statusOfCall())
 }
 
-func TestExpiredCertificateEndsAccessOnAnOpenConnection(t *testing.T) {
+func TestCertificateIsRefusedIfItHasExpiredSinceTheHandshake(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS)
 	root, _ := pem.Decode(ca.PEM)
