@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"net"
 	"net/http"
-	"slices"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -84,35 +83,21 @@ func TestRefusalOfALongBodyLeavesBothDirectionsOpen(t *testing.T) {
 	}
 }
 
-// A client may be waiting for the end of the connection, which is where an HTTP/1.0 response ends.
-func TestOnlyAnUnreadLongBodyKeepsOurDirectionOpen(t *testing.T) {
+// An HTTP/1.0 response ends with the connection. These clients never fall silent, so they would miss their deadline if the
+// server lingered first.
+func TestOurDirectionEndsAtOnceUnlessALongBodyIsUnread(t *testing.T) {
 	t.Parallel()
-	post := func(path, body string) string {
-		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", path, len(body), body)
-	}
-	long := strings.Repeat("x", 2*largeRequestBytes)
-
 	r := start(t, &fakeService{})
-	socket, err := net.Dial("tcp", r.HTTPAddr().String())
-	require.NoError(t, err)
-	defer socket.Close()
 
-	for _, c := range []struct {
-		name, request string
-		staysOpen     bool
-	}{
-		{"a short body", post("/nothing", "{}"), false},
-		{"a long body that was read", post("/v1/coordinators:find", long), false},
-		{"a long body that wasn't read", post("/nothing", long), true},
-		{"the next request", "GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n", false},
-	} {
-		sendRaw(t, socket, c.request)
+	for path, body := range map[string]string{"/nothing": "{}", "/v1/coordinators:find": strings.Repeat("x", 2*largeRequestBytes)} {
+		socket, err := net.Dial("tcp", r.HTTPAddr().String())
+		require.NoError(t, err)
+		defer socket.Close()
+		sendRaw(t, socket, fmt.Sprintf("POST %s HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", path, len(body), body))
+		sendUntilClosed(socket)
 
-		r.conns.mu.Lock()
-		ours := slices.Collect(maps.Keys(r.conns.open))
-		r.conns.mu.Unlock()
-		require.Len(t, ours, 1)
-		require.Equal(t, c.staysOpen, r.conns.mayBeSending(ours[0]), c.name)
+		_, err = io.Copy(io.Discard, socket)
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded, path)
 	}
 }
 
@@ -206,11 +191,14 @@ func keepSending(t *testing.T, r *runningServer) (closed <-chan struct{}) {
 	require.NoError(t, err)
 	t.Cleanup(func() { socket.Close() })
 	require.Equal(t, http.StatusNotFound, sendRaw(t, socket, "POST /nothing HTTP/1.0\r\nContent-Length: 1000000\r\n\r\n").status)
+	return sendUntilClosed(socket)
+}
 
+func sendUntilClosed(socket net.Conn) (closed <-chan struct{}) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for err == nil {
+		for err := error(nil); err == nil; {
 			time.Sleep(10 * time.Millisecond)
 			_, err = socket.Write([]byte("more"))
 		}
