@@ -70,6 +70,22 @@ func (cs *connections) mayBeSending(socket net.Conn) bool {
 	return c != nil && c.mayBeSending
 }
 
+// headSize returns the size of the request line and the headers, in bytes.
+func headSize(r *http.Request) int {
+	return len(r.Method) + len(r.RequestURI) + len(r.Proto) + headersSize(r.Header)
+}
+
+// headersSize returns the size of HTTP headers or of gRPC metadata, in bytes.
+func headersSize(headers map[string][]string) int {
+	size := 0
+	for name, values := range headers {
+		for _, value := range values {
+			size += len(name) + len(value) + len(": \r\n")
+		}
+	}
+	return size
+}
+
 func mayBeLarge(r *http.Request) bool {
 	return r.ContentLength < 0 || r.ContentLength+int64(headSize(r)) > largeRequestBytes
 }
