@@ -13,6 +13,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 )
 
 // BenchmarkRESTHandler measures a REST lookup of one key. It calls the handler directly, without a socket.
@@ -55,9 +56,9 @@ func BenchmarkFollowingGRPCCalls(b *testing.B) {
 			require.NoError(b, err)
 			var options []grpc.ServerOption
 			if isFollowed {
-				conns := newConnections(1, slog.New(slog.DiscardHandler))
-				port = conns.listener(port, grpcPort)
-				options = append(options, grpc.StatsHandler(grpcEvents{conns: conns}))
+				conns := connlimit.New(1, 1, slog.New(slog.DiscardHandler))
+				port = conns.Listener(port, connlimit.GRPCPort)
+				options = append(options, grpc.StatsHandler(conns.StatsHandler(isAPIMethod)))
 			}
 			server := grpc.NewServer(options...)
 			coordsvcv1.RegisterCoordinatorServiceServer(server, &fakeService{})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -25,6 +26,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// These repeat the constants of package connlimit.
+const (
+	largeRequestBytes = 4 << 10
+	longHeaderBytes   = 16 << 10
+	lingerSilence     = time.Second
 )
 
 // A limitedServer is a running server with a small limit on connections.
@@ -72,9 +80,8 @@ func startLimited(t *testing.T, svc *fakeService, limit int, via transport) *lim
 }
 
 func (s *limitedServer) count() int {
-	s.conns.mu.Lock()
-	defer s.conns.mu.Unlock()
-	return s.conns.total
+	open, _, _ := s.conns.Counts()
+	return open
 }
 
 func (s *limitedServer) dial(ctx context.Context, address string) (net.Conn, error) {
@@ -409,4 +416,15 @@ func TestAConnectionThatWaitsForRoomDoesNotDelayTheShutdown(t *testing.T) {
 		require.NoError(t, <-results)
 		s.waitStopped(t)
 	})
+}
+
+func TestConnectionLimitUsesAMemoryLimitThatWasSetAfterTheStart(t *testing.T) {
+	const memory = 1500 << 10
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(memory))
+
+	s, err := New(DefaultConfig(), &fakeService{}, func() bool { return true }, nil)
+
+	require.NoError(t, err)
+	_, limit, _ := s.conns.Counts()
+	require.Equal(t, 20, limit)
 }

@@ -17,8 +17,7 @@
 //
 // The pages of the console (console.go) also call the service through inProcess (inprocess.go).
 //
-// Below the calls, connections.go limits the open connections of all three ports, and connections_idle.go chooses the
-// connection to close at that limit. connections_linger.go closes a REST connection without resetting it.
+// Below the calls, package connlimit limits the open connections of all three ports, and closes them gracefully.
 //
 // # Terms
 //

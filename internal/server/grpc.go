@@ -12,12 +12,13 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 )
 
-func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, conns *connections, logger *slog.Logger) *grpc.Server {
+func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, conns *connlimit.Limiter, logger *slog.Logger) *grpc.Server {
 	g := grpc.NewServer(append(grpcLimits(cfg),
 		grpc.Creds(access.grpcCredentials()),
-		grpc.StatsHandler(grpcEvents{conns: conns}),
+		grpc.StatsHandler(conns.StatsHandler(isAPIMethod)),
 		grpc.NumStreamWorkers(streamWorkers),
 		grpc.ForceServerCodecV2(apicodec.Protobuf{}),
 		grpc.UnaryInterceptor(calls.unary()),

@@ -187,10 +187,9 @@ func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
 		{"a proxy that follows RFC 7239", 2, "Forwarded", 0, false},
 		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, false},
 	} {
-		h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool)}
+		h := &restHandler{maxConnectionAge: time.Hour - c.age, stopping: new(atomic.Bool)}
 		h.stopping.Store(true)
 		r := &http.Request{ProtoMajor: c.version, Header: http.Header{c.header: {"x"}}}
-		r = r.WithContext(context.WithValue(t.Context(), connectedKey{}, time.Now().Add(-c.age)))
 
 		require.Equal(t, c.ends, h.endsConnection(r), c.name)
 	}

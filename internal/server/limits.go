@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"net"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -337,18 +335,4 @@ func detailedError(code codes.Code, message string, details ...protoadapt.Messag
 		panic("server: " + err.Error()) // only for a detail that cannot be encoded
 	}
 	return s.Err()
-}
-
-type connectedKey struct{}
-
-// recordConnectTime records when a REST connection was opened.
-func recordConnectTime(ctx context.Context, _ net.Conn) context.Context {
-	return context.WithValue(ctx, connectedKey{}, time.Now())
-}
-
-// isConnectionOld reports whether the connection of r is older than maxAge. If so, ServeHTTP asks the client to close it
-// after the response.
-func isConnectionOld(r *http.Request, maxAge time.Duration) bool {
-	since, ok := r.Context().Value(connectedKey{}).(time.Time)
-	return ok && time.Since(since) > maxAge
 }

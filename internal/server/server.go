@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -175,7 +177,7 @@ type Server struct {
 	ready  func() bool
 
 	access   *access
-	conns    *connections
+	conns    *connlimit.Limiter
 	inFlight *inFlight
 	memory   *memory
 	drain    drain
@@ -217,9 +219,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	cfg.MaxMemory = cfg.Memory()
 	limits := newLimiter(cfg)
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
-	limit, fleetLimit := cfg.connectionLimits()
-	s.conns = newConnections(limit, logger)
-	s.conns.fleetLimit = fleetLimit
+	limit, fleetLimit := connlimit.Limits(cfg.TLS.Enabled)
+	s.conns = connlimit.New(cmp.Or(cfg.maxConnections, limit), cmp.Or(cfg.maxConnections, fleetLimit), logger)
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())
 
 	// Every call passes these steps, outermost first.
@@ -244,8 +245,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, s.conns, logger) }
 	s.rest = &http.Server{
 		Handler:           rest,
-		ConnState:         s.conns.followHTTP,
-		ConnContext:       s.conns.restContext,
+		ConnState:         s.conns.ConnState,
+		ConnContext:       s.conns.ConnContext,
 		ReadHeaderTimeout: cfg.headerTimeout,
 		// net/http starts both ReadTimeout and WriteTimeout when the request arrives, and they keep running while the handler
 		// works. So both include cfg.MaxTimeout, the longest time that an API call may take.
@@ -260,7 +261,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	}
 	s.admin = &http.Server{
 		Handler:           newAdmin(ready, cfg.Clusters, &s.drain.stopping, adminPages(cfg)),
-		ConnState:         s.conns.followHTTP,
+		ConnState:         s.conns.ConnState,
 		ReadHeaderTimeout: cfg.headerTimeout,
 		ReadTimeout:       cfg.headerTimeout,
 		WriteTimeout:      writeSlack,
@@ -281,12 +282,12 @@ func (s *Server) Listen() error {
 	}
 	ports := []struct {
 		name, setting, address string
-		kind                   portKind
+		kind                   connlimit.Port
 		listener               *net.Listener
 	}{
-		{"gRPC", "grpc.address", s.cfg.GRPCAddress, grpcPort, &s.grpcListener},
-		{"REST", "http.address", s.cfg.HTTPAddress, restPort, &s.restListener},
-		{"admin", "admin.address", s.cfg.AdminAddress, adminPort, &s.adminListener},
+		{"gRPC", "grpc.address", s.cfg.GRPCAddress, connlimit.GRPCPort, &s.grpcListener},
+		{"REST", "http.address", s.cfg.HTTPAddress, connlimit.RESTPort, &s.restListener},
+		{"admin", "admin.address", s.cfg.AdminAddress, connlimit.AdminPort, &s.adminListener},
 	}
 
 	for i, p := range ports {
@@ -302,14 +303,15 @@ func (s *Server) Listen() error {
 			}
 			return fmt.Errorf("cannot listen for %s on %q (setting %s): %w%s", p.name, p.address, p.setting, err, hint)
 		}
-		*p.listener = s.conns.listener(&loggedListener{Listener: l, logger: s.logger}, p.kind)
+		*p.listener = s.conns.Listener(&loggedListener{Listener: l, logger: s.logger}, p.kind)
 	}
 
 	for _, p := range ports {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
-	s.logger.Info("limit for the connections of all ports", "connections", s.conns.limit, "fleet_limit", s.conns.fleetLimit)
+	_, limit, fleetLimit := s.conns.Counts()
+	s.logger.Info("limit for the connections of all ports", "connections", limit, "fleet_limit", fleetLimit)
 	s.warnInsecure()
 	return nil
 }

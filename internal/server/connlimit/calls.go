@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"container/list"
@@ -10,11 +10,14 @@ import (
 // slowReadRate is how many bytes per second we expect even a slow client to read.
 const slowReadRate = 64 << 10
 
+// maxSendTime is as long as the server lets any response take to be written.
+const maxSendTime = 20 * time.Second
+
 // A connection is an open connection from a caller.
 type connection struct {
-	owner    *connections
+	owner    *Limiter
 	socket   net.Conn
-	port     portKind
+	port     Port
 	host     string
 	accepted time.Time
 
@@ -36,31 +39,31 @@ type connection struct {
 type connectionKey struct{}
 
 // updateConnection applies change to the connection of ctx, if it has one.
-func updateConnection(ctx context.Context, change func(*connections, *connection)) {
+func updateConnection(ctx context.Context, change func(*Limiter, *connection)) {
 	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
 		c.update(change)
 	}
 }
 
 // update calls change while it holds c.owner.mu.
-func (c *connection) update(change func(*connections, *connection)) {
+func (c *connection) update(change func(*Limiter, *connection)) {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
 	change(c.owner, c)
 }
 
 // isUnusedChannel reports whether c is a gRPC connection that has never carried a call.
-func (c *connection) isUnusedChannel() bool { return c.port == grpcPort && !c.used }
+func (c *connection) isUnusedChannel() bool { return c.port == GRPCPort && !c.used }
 
 // beginCall keeps c open until the matching endCall. The caller holds cs.mu.
-func (cs *connections) beginCall(c *connection) {
+func (cs *Limiter) beginCall(c *connection) {
 	cs.idle.remove(c)
 	c.calls++
 	c.used = true
 }
 
 // endCall makes c idle if this was its last call. The caller holds cs.mu.
-func (cs *connections) endCall(c *connection) {
+func (cs *Limiter) endCall(c *connection) {
 	c.calls--
 	if c.calls == 0 && cs.isOpen(c) {
 		cs.idle.add(c)
@@ -68,10 +71,10 @@ func (cs *connections) endCall(c *connection) {
 }
 
 // countTwice records that c has read a large request over TLS. The caller holds cs.mu.
-func (cs *connections) countTwice(c *connection) { cs.countExtra(c, 1) }
+func (cs *Limiter) countTwice(c *connection) { cs.countExtra(c, 1) }
 
 // countExtra raises c.extra to the given number. The caller holds cs.mu.
-func (cs *connections) countExtra(c *connection, extra int) {
+func (cs *Limiter) countExtra(c *connection, extra int) {
 	if extra > c.extra && cs.isOpen(c) {
 		cs.count(c.host, extra-c.extra)
 		c.extra = extra
@@ -82,7 +85,7 @@ func (cs *connections) countExtra(c *connection, extra int) {
 func noteHTTP2Headers(ctx context.Context, size int) {
 	if size > largeRequestBytes {
 		extra := max(1, size/longHeaderBytes)
-		updateConnection(ctx, func(cs *connections, c *connection) { cs.countExtra(c, extra) })
+		updateConnection(ctx, func(cs *Limiter, c *connection) { cs.countExtra(c, extra) })
 	}
 }
 
@@ -90,13 +93,13 @@ func noteHTTP2Headers(ctx context.Context, size int) {
 // given size, in bytes. We can't know when the response has arrived: grpc-go ends a call once it has queued the response,
 // and the kernel drops the unsent data of a closed socket when the client's next WINDOW_UPDATE arrives.
 func keepOpenToSend(ctx context.Context, size int) {
-	needed := min(time.Duration(size)*time.Second/slowReadRate, writeSlack)
+	needed := min(time.Duration(size)*time.Second/slowReadRate, maxSendTime)
 	if needed <= minIdleTime {
 		return
 	}
 
 	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
-		c.update((*connections).beginCall)
-		time.AfterFunc(needed, func() { c.update((*connections).endCall) })
+		c.update((*Limiter).beginCall)
+		time.AfterFunc(needed, func() { c.update((*Limiter).endCall) })
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 const (
 	// lingerSilence is how long a closing connection waits for more data from a client that hasn't closed its side.
 	lingerSilence = time.Second
+	// maxLingerTime is as long as the server lets any request take to arrive.
+	maxLingerTime = 20 * time.Second
 	// maxLingerBytes limits how much data a closing connection discards, because reading it costs CPU time.
 	maxLingerBytes = 64 << 20
 )
@@ -45,14 +47,14 @@ func (s *lingeringSocket) CloseWrite() error {
 }
 
 func (s *lingeringSocket) linger() {
-	s.listener.conns.followHTTP(s, http.StateIdle) // so that a client that never closes its side can be replaced
+	s.listener.conns.ConnState(s, http.StateIdle) // so that a client that never closes its side can be replaced
 	discardInput(s.listener.open, s.TCPConn)
 }
 
-// discardInput reads until the client closes its side or falls silent, but no longer than any request may take to arrive.
-// It also gives up once ctx is done, so that it doesn't delay a stopping server.
+// discardInput reads until the client closes its side or falls silent, but no longer than maxLingerTime. It also gives up
+// once ctx is done, so that it doesn't delay a stopping server.
 func discardInput(ctx context.Context, socket net.Conn) {
-	ctx, cancel := context.WithTimeout(ctx, readBodyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, maxLingerTime)
 	defer cancel()
 
 	input := io.LimitReader(socket, maxLingerBytes)

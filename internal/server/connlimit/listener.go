@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"context"
@@ -13,15 +13,15 @@ const admitInterval = 10 * time.Millisecond
 // in the kernel's backlog, so that they don't lose their calls.
 type limitedListener struct {
 	net.Listener
-	conns *connections
-	port  portKind
+	conns *Limiter
+	port  Port
 
 	open       context.Context // done once the listener is closed
 	markClosed context.CancelFunc
 }
 
-// listener returns l with the limit applied.
-func (cs *connections) listener(l net.Listener, port portKind) net.Listener {
+// Listener returns l with the limit applied.
+func (cs *Limiter) Listener(l net.Listener, port Port) net.Listener {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &limitedListener{Listener: l, conns: cs, port: port, open: ctx, markClosed: cancel}
 }
@@ -42,7 +42,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 
 // wrap returns the socket that the port's server gets. Only the REST port has request bodies to wait for.
 func (l *limitedListener) wrap(socket net.Conn) net.Conn {
-	if tcp, ok := socket.(*net.TCPConn); ok && l.port == restPort {
+	if tcp, ok := socket.(*net.TCPConn); ok && l.port == RESTPort {
 		return &lingeringSocket{TCPConn: tcp, listener: l}
 	}
 	return socket

@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"context"
@@ -22,7 +22,7 @@ func endpointsOf(socket net.Conn) endpoints {
 }
 
 // expectHandshake lets TagConn find c. The caller holds cs.mu.
-func (cs *connections) expectHandshake(c *connection) {
+func (cs *Limiter) expectHandshake(c *connection) {
 	key := endpointsOf(c.socket)
 	if failed := cs.handshakes[key]; failed != nil { // the client has reused its port
 		cs.forget(failed)
@@ -31,7 +31,7 @@ func (cs *connections) expectHandshake(c *connection) {
 }
 
 // endHandshake undoes expectHandshake. The caller holds cs.mu.
-func (cs *connections) endHandshake(c *connection) {
+func (cs *Limiter) endHandshake(c *connection) {
 	if key := endpointsOf(c.socket); cs.handshakes[key] == c {
 		delete(cs.handshakes, key)
 	}
@@ -39,7 +39,7 @@ func (cs *connections) endHandshake(c *connection) {
 
 // forgetFailedHandshakes looks for the connections whose handshake has failed or timed out, because grpc-go closes those
 // without reporting it. If there are many handshakes, a sample is enough to find room. The caller holds cs.mu.
-func (cs *connections) forgetFailedHandshakes() {
+func (cs *Limiter) forgetFailedHandshakes() {
 	checked := 0
 	for _, c := range cs.handshakes {
 		if isClosed(c.socket) {
@@ -63,8 +63,16 @@ func isClosed(socket net.Conn) bool {
 	return err != nil || raw.Control(func(uintptr) {}) != nil
 }
 
-// grpcEvents is the [stats.Handler] that tells connections what happens on the gRPC port.
-type grpcEvents struct{ conns *connections }
+// StatsHandler returns the handler through which the gRPC server must report its connections and calls. A stream keeps its
+// connection open only if isCall accepts its method.
+func (cs *Limiter) StatsHandler(isCall func(fullMethod string) bool) stats.Handler {
+	return grpcEvents{conns: cs, isCall: isCall}
+}
+
+type grpcEvents struct {
+	conns  *Limiter
+	isCall func(fullMethod string) bool
+}
 
 // TagConn makes a connection idle once it has finished its handshakes, and lets its calls find it.
 func (e grpcEvents) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
@@ -83,7 +91,7 @@ func (e grpcEvents) TagConn(ctx context.Context, info *stats.ConnTagInfo) contex
 // HandleConn forgets a connection that has ended.
 func (grpcEvents) HandleConn(ctx context.Context, event stats.ConnStats) {
 	if _, ok := event.(*stats.ConnEnd); ok {
-		updateConnection(ctx, (*connections).forget)
+		updateConnection(ctx, (*Limiter).forget)
 	}
 }
 
@@ -91,8 +99,8 @@ func (grpcEvents) HandleConn(ctx context.Context, event stats.ConnStats) {
 type notACallKey struct{}
 
 // TagRPC marks the health and reflection streams, because even a leaked channel keeps its health stream open.
-func (grpcEvents) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
-	if isAPIMethod(info.FullMethodName) || info.FullMethodName == healthv1.Health_Check_FullMethodName {
+func (e grpcEvents) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
+	if e.isCall(info.FullMethodName) || info.FullMethodName == healthv1.Health_Check_FullMethodName {
 		return ctx
 	}
 	return context.WithValue(ctx, notACallKey{}, true)
@@ -109,17 +117,17 @@ func (grpcEvents) HandleRPC(ctx context.Context, event stats.RPCStats) {
 
 	switch event := event.(type) {
 	case *stats.Begin:
-		updateConnection(ctx, (*connections).beginCall)
+		updateConnection(ctx, (*Limiter).beginCall)
 	case *stats.OutPayload:
 		keepOpenToSend(ctx, event.WireLength)
 	case *stats.End:
-		updateConnection(ctx, (*connections).endCall)
+		updateConnection(ctx, (*Limiter).endCall)
 	}
 }
 
-// noteGRPCRequest tells the connection of ctx about a message of the given size, in bytes. The stats handler
-// doesn't see the messages of calls, because the server reads them itself (receive.go).
-func noteGRPCRequest(ctx context.Context, size int64) {
+// NoteGRPCRequest tells the connection of ctx about a message of the given size, in bytes. The stats handler
+// doesn't see the messages of calls, because the server reads them itself.
+func NoteGRPCRequest(ctx context.Context, size int64) {
 	if size <= largeRequestBytes {
 		return
 	}
@@ -128,6 +136,6 @@ func noteGRPCRequest(ctx context.Context, size int64) {
 		return
 	}
 	if _, hasTLS := caller.AuthInfo.(credentials.TLSInfo); hasTLS {
-		updateConnection(ctx, (*connections).countTwice)
+		updateConnection(ctx, (*Limiter).countTwice)
 	}
 }

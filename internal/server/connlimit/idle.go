@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"container/heap"

@@ -1,4 +1,10 @@
-package server
+// Package connlimit limits the open connections of all ports together, so that a caller that leaks connections can't use up
+// the memory or the file descriptors. At the limit, [Limiter.makeRoom] decides whether a new connection replaces an idle one
+// (idle.go chooses which), waits, or is refused.
+//
+// The servers report what happens to the connections (http.go and grpc.go). We can't wrap a gRPC socket for that purpose,
+// because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
+package connlimit
 
 import (
 	"log/slog"
@@ -12,13 +18,14 @@ import (
 // probeConnections is how many connections the admin port may open beyond the limit if no other connection can be closed.
 const probeConnections = 8
 
-// A portKind says which of the three ports a connection belongs to.
-type portKind int
+// A Port says which of the three ports a connection belongs to.
+type Port int
 
+// The REST port lingers before it closes a connection, and the admin port accepts a few probes beyond the limit.
 const (
-	grpcPort portKind = iota
-	restPort
-	adminPort
+	GRPCPort Port = iota
+	RESTPort
+	AdminPort
 )
 
 // A decision says what a listener does with a connection that it has accepted.
@@ -30,12 +37,8 @@ const (
 	refuseConnection          // the listener closes it before the handshake, which makes a gRPC channel back off
 )
 
-// connections limits the open connections of all ports together, so that a caller that leaks connections can't use up the
-// memory or the file descriptors. At the limit, each new connection replaces an idle one. It is safe for concurrent use.
-//
-// The servers report what happens to the connections (connections_http.go and connections_grpc.go). We can't wrap a gRPC
-// socket for that purpose, because grpc-go sets TCP_USER_TIMEOUT only on a *net.TCPConn.
-type connections struct {
+// A Limiter counts the connections of its listeners, and keeps them under the limits. It is safe for concurrent use.
+type Limiter struct {
 	// limit is where a leak stops. It applies to the sum of the crowded hosts (see isCrowded). fleetLimit applies to all
 	// hosts, and is never lower.
 	limit, fleetLimit int
@@ -55,10 +58,11 @@ type connections struct {
 	idle       idleConnections
 }
 
-func newConnections(limit int, logger *slog.Logger) *connections {
-	return &connections{
+// New returns a Limiter without listeners. [Limits] derives the limits from those of the process.
+func New(limit, fleetLimit int, logger *slog.Logger) *Limiter {
+	return &Limiter{
 		limit:      limit,
-		fleetLimit: limit,
+		fleetLimit: fleetLimit,
 		logger:     logger,
 		open:       map[net.Conn]*connection{},
 		byHost:     map[string]int{},
@@ -67,9 +71,16 @@ func newConnections(limit int, logger *slog.Logger) *connections {
 	}
 }
 
+// Counts returns how many connections count against the limits, and the limits themselves.
+func (cs *Limiter) Counts() (open, limit, fleetLimit int) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return cs.total, cs.limit, cs.fleetLimit
+}
+
 // admit decides about a socket that port has accepted, and closes an idle connection if the socket needs its place. If the
 // decision is serveConnection, the socket counts against the limit from now on.
-func (cs *connections) admit(socket net.Conn, port portKind) decision {
+func (cs *Limiter) admit(socket net.Conn, port Port) decision {
 	host, _, _ := net.SplitHostPort(socket.RemoteAddr().String())
 	c := &connection{owner: cs, socket: socket, port: port, host: host, accepted: time.Now()}
 
@@ -88,7 +99,7 @@ func (cs *connections) admit(socket net.Conn, port portKind) decision {
 
 // makeRoom decides about the new connection c. It has forgotten the connections that it returns, and the caller must close
 // them. The caller holds cs.mu.
-func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connection) {
+func (cs *Limiter) makeRoom(c *connection) (_ decision, replaced []*connection) {
 	if !cs.hasRoom(c.host) {
 		cs.forgetFailedHandshakes()
 	}
@@ -102,13 +113,13 @@ func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connecti
 	}
 	if oldest == nil || !oldest.mayBeClosed() {
 		hasRoomForProbe := len(cs.open) < cs.fleetLimit+probeConnections
-		if c.port == adminPort && hasRoomForProbe {
+		if c.port == AdminPort && hasRoomForProbe {
 			return serveConnection, nil
 		}
 		return delayConnection, nil
 	}
 
-	if c.port == grpcPort && cs.idle.wouldTakeTurns(c.host, oldest, len(cs.open)) {
+	if c.port == GRPCPort && cs.idle.wouldTakeTurns(c.host, oldest, len(cs.open)) {
 		cs.warn("too many connections, so coordsvc refuses new gRPC channels, and their calls fail", oldest)
 		return refuseConnection, nil
 	}
@@ -118,7 +129,7 @@ func (cs *connections) makeRoom(c *connection) (_ decision, replaced []*connecti
 
 // replace forgets oldest, and returns it. Probes and large requests can take the count beyond the limit, so it adds further
 // idle connections until the count is back below the limit. The caller holds cs.mu.
-func (cs *connections) replace(oldest *connection) (replaced []*connection) {
+func (cs *Limiter) replace(oldest *connection) (replaced []*connection) {
 	for {
 		cs.forget(oldest)
 		replaced = append(replaced, oldest)
@@ -131,17 +142,17 @@ func (cs *connections) replace(oldest *connection) (replaced []*connection) {
 }
 
 // hasRoom reports whether a new connection from host fits without replacing another one. The caller holds cs.mu.
-func (cs *connections) hasRoom(host string) bool {
+func (cs *Limiter) hasRoom(host string) bool {
 	mayLeak := cs.isCrowded(host) && cs.crowded >= cs.limit
 	return !mayLeak && cs.total < cs.fleetLimit
 }
 
 // isCrowded reports whether host has so many connections that it could be a replica of an application that leaks them. The
 // caller holds cs.mu.
-func (cs *connections) isCrowded(host string) bool { return cs.byHost[host] > cs.limit/10 }
+func (cs *Limiter) isCrowded(host string) bool { return cs.byHost[host] > cs.limit/10 }
 
 // count adds n, which may be negative, to the counts of connections. The caller holds cs.mu.
-func (cs *connections) count(host string, n int) {
+func (cs *Limiter) count(host string, n int) {
 	if cs.isCrowded(host) {
 		cs.crowded -= cs.byHost[host]
 	}
@@ -158,7 +169,7 @@ func (cs *connections) count(host string, n int) {
 
 // warn logs a problem at the limit. It names the host of oldest, which may be nil, only if that host's idle connections take
 // more than a hundredth of the limit, because in a large fleet, no host is to blame. The caller holds cs.mu.
-func (cs *connections) warn(problem string, oldest *connection) {
+func (cs *Limiter) warn(problem string, oldest *connection) {
 	advice := connectionLimitAdvice
 	details := []any{"limit", cs.limit, "fleet_limit", cs.fleetLimit}
 	if oldest != nil && oldest.queue.Len() > max(1, cs.limit/100) {
@@ -169,11 +180,11 @@ func (cs *connections) warn(problem string, oldest *connection) {
 }
 
 // isOpen reports whether c still counts against the limit. The caller holds cs.mu.
-func (cs *connections) isOpen(c *connection) bool { return cs.open[c.socket] == c }
+func (cs *Limiter) isOpen(c *connection) bool { return cs.open[c.socket] == c }
 
 // add starts to count c. The caller holds cs.mu.
-func (cs *connections) add(c *connection) {
-	if c.port == grpcPort {
+func (cs *Limiter) add(c *connection) {
+	if c.port == GRPCPort {
 		cs.expectHandshake(c)
 	}
 	cs.open[c.socket] = c
@@ -182,7 +193,7 @@ func (cs *connections) add(c *connection) {
 }
 
 // forget stops counting c. It does nothing if c is already forgotten. The caller holds cs.mu.
-func (cs *connections) forget(c *connection) {
+func (cs *Limiter) forget(c *connection) {
 	if !cs.isOpen(c) {
 		return
 	}
@@ -190,7 +201,7 @@ func (cs *connections) forget(c *connection) {
 	delete(cs.open, c.socket)
 	cs.count(c.host, -1-c.extra)
 	cs.idle.remove(c)
-	if c.port == grpcPort {
+	if c.port == GRPCPort {
 		cs.endHandshake(c)
 	}
 }

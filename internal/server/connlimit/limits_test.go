@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"math"
@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
 func TestConnectionLimitFollowsMemoryAndFileDescriptors(t *testing.T) {
@@ -29,20 +27,10 @@ func TestConnectionLimitFollowsMemoryAndFileDescriptors(t *testing.T) {
 	}
 }
 
-func TestConnectionLimitUsesAMemoryLimitThatWasSetAfterTheStart(t *testing.T) {
-	const memory = 1 << 30
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(memory))
-
-	s, err := New(DefaultConfig(), &fakeService{}, func() bool { return true }, nil)
-
-	require.NoError(t, err)
-	require.Equal(t, chooseConnectionLimit(memory, openfiles.Limit(), memoryPerConnection), s.conns.limit)
-}
-
 func TestOnlyAFleetWithoutTLSGetsTheHigherLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1500 << 10))
 	for hasTLS, want := range map[bool]int{false: 30, true: 20} {
-		limit, fleetLimit := Config{TLS: TLS{Enabled: hasTLS}}.connectionLimits()
+		limit, fleetLimit := Limits(hasTLS)
 
 		require.Equal(t, 20, limit)
 		require.Equal(t, want, fleetLimit)

@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"math"
@@ -32,16 +32,12 @@ const (
 	connectionLimitAdvice = "raise the memory limit or the limit of open files (ulimit -Hn)"
 )
 
-// connectionLimits returns the two limits of [connections]. It asks the runtime for the memory limit, because in a
-// container, coordsvc sets that limit itself.
-func (c Config) connectionLimits() (limit, fleetLimit int) {
-	if c.maxConnections != 0 {
-		return c.maxConnections, c.maxConnections
-	}
-
+// Limits returns the two limits of a [Limiter]. It asks the runtime for the memory limit, because in a container, coordsvc
+// sets that limit itself.
+func Limits(hasTLS bool) (limit, fleetLimit int) {
 	memory := debug.SetMemoryLimit(-1)
 	limit = chooseConnectionLimit(memory, openfiles.Limit(), memoryPerConnection)
-	if c.TLS.Enabled {
+	if hasTLS {
 		return limit, limit
 	}
 	return limit, chooseConnectionLimit(memory, openfiles.Limit(), memoryPerFleetConnection)
@@ -50,7 +46,7 @@ func (c Config) connectionLimits() (limit, fleetLimit int) {
 // chooseConnectionLimit returns the limit on connections for a process that may use the given bytes and file descriptors.
 func chooseConnectionLimit(memory, files, bytesEach int64) int {
 	if memory == math.MaxInt64 {
-		memory = 2 * defaultMemory // the limit from which chooseMemory would derive the same default
+		memory = 2 << 30 // the limit from which the server would derive its default of 1 GiB for the calls
 	}
 
 	// Callers always get between a quarter and three quarters of the descriptors. With 1,024, that leaves 768, and a pool

@@ -1,4 +1,4 @@
-package server
+package connlimit
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/stats"
 
-	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
@@ -50,7 +49,7 @@ func (openFile) Control(func(uintptr)) error { return nil }
 
 // fakePorts plays the listeners and the servers. Its hosts are numbers: host 1 is 10.0.0.1.
 type fakePorts struct {
-	*connections
+	*Limiter
 	t       *testing.T
 	log     testenv.Buffer
 	sockets []*fakeSocket
@@ -60,20 +59,20 @@ func withFakePorts(t *testing.T, limit int, test func(*testing.T, *fakePorts)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p := &fakePorts{t: t}
-		p.connections = newConnections(limit, slog.New(slog.NewTextHandler(&p.log, nil)))
+		p.Limiter = New(limit, limit, slog.New(slog.NewTextHandler(&p.log, nil)))
 		test(t, p)
 	})
 }
 
 // dial offers a new socket, a millisecond after the previous event.
-func (p *fakePorts) dial(host byte, port portKind) (*fakeSocket, decision) {
+func (p *fakePorts) dial(host byte, port Port) (*fakeSocket, decision) {
 	time.Sleep(time.Millisecond)
 	s := &fakeSocket{remote: &net.TCPAddr{IP: net.IPv4(10, 0, 0, host), Port: len(p.sockets)}}
 	p.sockets = append(p.sockets, s)
 	return s, p.admit(s, port)
 }
 
-func (p *fakePorts) requireDecision(want decision, host byte, port portKind) *fakeSocket {
+func (p *fakePorts) requireDecision(want decision, host byte, port Port) *fakeSocket {
 	p.t.Helper()
 	s, got := p.dial(host, port)
 	require.Equal(p.t, want, got)
@@ -83,27 +82,27 @@ func (p *fakePorts) requireDecision(want decision, host byte, port portKind) *fa
 // leakREST opens a REST connection and makes one call on it.
 func (p *fakePorts) leakREST(host byte) *fakeSocket {
 	p.t.Helper()
-	s := p.requireDecision(serveConnection, host, restPort)
+	s := p.requireDecision(serveConnection, host, RESTPort)
 	p.callREST(s)
 	return s
 }
 
 func (p *fakePorts) callREST(s *fakeSocket) {
-	p.followHTTP(s, http.StateActive)
-	p.followHTTP(s, http.StateIdle)
+	p.ConnState(s, http.StateActive)
+	p.ConnState(s, http.StateIdle)
 }
 
 // openChannel opens a gRPC connection and finishes its handshake.
 func (p *fakePorts) openChannel(host byte) *fakeSocket {
 	p.t.Helper()
-	s := p.requireDecision(serveConnection, host, grpcPort)
-	s.ctx = grpcEvents{conns: p.connections}.TagConn(p.t.Context(), &stats.ConnTagInfo{LocalAddr: s.LocalAddr(), RemoteAddr: s.remote})
+	s := p.requireDecision(serveConnection, host, GRPCPort)
+	s.ctx = grpcEvents{conns: p.Limiter}.TagConn(p.t.Context(), &stats.ConnTagInfo{LocalAddr: s.LocalAddr(), RemoteAddr: s.remote})
 	return s
 }
 
 func (p *fakePorts) reportCall(s *fakeSocket, events ...stats.RPCStats) {
-	handler := grpcEvents{conns: p.connections}
-	ctx := handler.TagRPC(s.ctx, &stats.RPCTagInfo{FullMethodName: coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName})
+	handler := p.StatsHandler(func(string) bool { return true })
+	ctx := handler.TagRPC(s.ctx, &stats.RPCTagInfo{})
 	for _, event := range events {
 		handler.HandleRPC(ctx, event)
 	}
@@ -131,17 +130,17 @@ func TestTheHostWithTheMostIdleConnectionsLosesItsLongestIdleOne(t *testing.T) {
 		p.requireClosed()
 		require.Empty(t, p.log.String())
 
-		p.requireDecision(serveConnection, 1, grpcPort)
+		p.requireDecision(serveConnection, 1, GRPCPort)
 		p.requireClosed(of[7][1])
 		require.Contains(t, p.log.String(), "host=10.0.0.7 limit=12")
 
 		// Hosts 6 and 7 now have three each, so the older connection goes first.
-		p.requireDecision(serveConnection, 1, adminPort)
+		p.requireDecision(serveConnection, 1, AdminPort)
 		p.requireClosed(of[7][1], of[6][0])
 		require.Equal(t, 1, strings.Count(p.log.String(), "level=WARN"))
 
 		time.Sleep(time.Minute)
-		p.requireDecision(serveConnection, 1, restPort)
+		p.requireDecision(serveConnection, 1, RESTPort)
 		p.requireClosed(of[7][1], of[6][0], of[7][2])
 		require.Equal(t, 2, strings.Count(p.log.String(), "level=WARN"))
 	})
@@ -166,7 +165,7 @@ func TestOnlyHostsWithFewConnectionsShareTheHigherLimit(t *testing.T) {
 			require.Empty(t, p.log.String(), c.name)
 
 			time.Sleep(firstCallTime)
-			p.requireDecision(refuseConnection, 0, grpcPort)
+			p.requireDecision(refuseConnection, 0, GRPCPort)
 			p.requireClosed()
 			require.Contains(t, p.log.String(), "refuses new gRPC channels")
 			require.Equal(t, c.isSuspect, strings.Contains(p.log.String(), "host="), c.name)
@@ -194,7 +193,7 @@ func TestABusyHostAtTheLimitReplacesOnlyOneConnectionOfOtherHosts(t *testing.T) 
 		first := p.leakREST(2)
 		p.leakREST(3)
 		for range 10 {
-			p.followHTTP(p.leakREST(1), http.StateActive)
+			p.ConnState(p.leakREST(1), http.StateActive)
 		}
 		time.Sleep(minIdleTime)
 
@@ -209,7 +208,7 @@ func TestAFastLeakWaitsInsteadOfClosingAnotherHostsConnection(t *testing.T) {
 		time.Sleep(time.Hour)
 		first := p.leakREST(2)
 		p.leakREST(2)
-		p.requireDecision(delayConnection, 2, restPort)
+		p.requireDecision(delayConnection, 2, RESTPort)
 		p.requireClosed()
 
 		time.Sleep(minIdleTime)
@@ -236,18 +235,18 @@ func TestAHostThatKeepsUsingAllItsConnectionsDoesNotDelayOthers(t *testing.T) {
 
 func TestOnlyProbesGetInWhileAllConnectionsHaveCalls(t *testing.T) {
 	withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
-		p.followHTTP(p.leakREST(1), http.StateActive)
+		p.ConnState(p.leakREST(1), http.StateActive)
 		channel := p.openChannel(1)
 		p.reportCall(channel, &stats.Begin{}, &stats.Begin{}, &stats.End{})
 		time.Sleep(time.Hour)
 
-		p.requireDecision(delayConnection, 2, restPort)
-		p.requireDecision(delayConnection, 2, grpcPort)
+		p.requireDecision(delayConnection, 2, RESTPort)
+		p.requireDecision(delayConnection, 2, GRPCPort)
 		require.Contains(t, p.log.String(), "all connections are in use")
 		for range probeConnections {
-			p.followHTTP(p.requireDecision(serveConnection, 2, adminPort), http.StateActive)
+			p.ConnState(p.requireDecision(serveConnection, 2, AdminPort), http.StateActive)
 		}
-		p.requireDecision(delayConnection, 2, adminPort)
+		p.requireDecision(delayConnection, 2, AdminPort)
 		p.requireClosed()
 
 		p.reportCall(channel, &stats.End{})
@@ -260,25 +259,25 @@ func TestOnlyProbesGetInWhileAllConnectionsHaveCalls(t *testing.T) {
 func TestANewConnectionIsNotClosedBeforeAnOlderIdleOne(t *testing.T) {
 	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
 		older := p.leakREST(1)
-		silent := p.requireDecision(serveConnection, 2, restPort)
-		p.requireDecision(serveConnection, 2, grpcPort)
+		silent := p.requireDecision(serveConnection, 2, RESTPort)
+		p.requireDecision(serveConnection, 2, GRPCPort)
 		time.Sleep(minIdleTime)
 		p.leakREST(2)
 		p.requireClosed(older)
 
 		// Now the silent connections are the oldest and the most, but they still have time for their first call.
 		time.Sleep(minIdleTime)
-		p.requireDecision(delayConnection, 2, restPort)
+		p.requireDecision(delayConnection, 2, RESTPort)
 		time.Sleep(firstCallTime)
-		p.requireDecision(serveConnection, 2, grpcPort)
+		p.requireDecision(serveConnection, 2, GRPCPort)
 		p.requireClosed(older, silent)
 	})
 }
 
 func TestSilentConnectionsGiveWayAndGetNobodyRefused(t *testing.T) {
 	withFakePorts(t, 2, func(_ *testing.T, p *fakePorts) {
-		first := p.requireDecision(serveConnection, 1, grpcPort)
-		p.requireDecision(serveConnection, 1, grpcPort)
+		first := p.requireDecision(serveConnection, 1, GRPCPort)
+		p.requireDecision(serveConnection, 1, GRPCPort)
 		time.Sleep(firstCallTime)
 		p.openChannel(1)
 		p.requireClosed(first)
@@ -287,7 +286,7 @@ func TestSilentConnectionsGiveWayAndGetNobodyRefused(t *testing.T) {
 
 func TestASlowHandshakeSurvivesALeak(t *testing.T) {
 	withFakePorts(t, 3, func(_ *testing.T, p *fakePorts) {
-		p.requireDecision(serveConnection, 1, grpcPort)
+		p.requireDecision(serveConnection, 1, GRPCPort)
 		leaked := p.leakREST(1)
 		p.leakREST(1)
 		time.Sleep(2 * firstCallTime)
@@ -303,11 +302,11 @@ func TestUnusedChannelsGetOnlyTheirOwnHostsChannelsRefused(t *testing.T) {
 			unused = append(unused, p.openChannel(1))
 		}
 		time.Sleep(firstCallTime)
-		p.requireDecision(refuseConnection, 1, grpcPort)
+		p.requireDecision(refuseConnection, 1, GRPCPort)
 		p.requireClosed()
 
 		p.leakREST(1)
-		p.requireDecision(serveConnection, 1, adminPort)
+		p.requireDecision(serveConnection, 1, AdminPort)
 		p.openChannel(2)
 		p.requireClosed(unused[:3]...)
 	})
@@ -319,8 +318,8 @@ func TestTwoHostsWithUnusedChannelsDoNotTakeTurns(t *testing.T) {
 			p.openChannel(host)
 		}
 		time.Sleep(firstCallTime)
-		p.requireDecision(refuseConnection, 1, grpcPort)
-		p.requireDecision(refuseConnection, 2, grpcPort)
+		p.requireDecision(refuseConnection, 1, GRPCPort)
+		p.requireDecision(refuseConnection, 2, GRPCPort)
 	})
 }
 
@@ -347,7 +346,7 @@ func TestAmongHostsWithOneChannelEachANewOneIsRefusedOnlyIfMostAreUnused(t *test
 				}
 			}
 			time.Sleep(time.Minute)
-			p.requireDecision(want, hosts, grpcPort)
+			p.requireDecision(want, hosts, GRPCPort)
 		})
 	}
 }
@@ -357,7 +356,7 @@ func TestAChannelStaysOpenWhileItMayBeSendingALargeResponse(t *testing.T) {
 		channel := p.openChannel(1)
 		p.reportCall(channel, &stats.Begin{}, &stats.OutPayload{WireLength: 10 * slowReadRate}, &stats.End{})
 		time.Sleep(9 * time.Second)
-		p.requireDecision(delayConnection, 1, restPort)
+		p.requireDecision(delayConnection, 1, RESTPort)
 
 		time.Sleep(2 * time.Second)
 		p.leakREST(1)
@@ -419,9 +418,9 @@ func TestAllFailedHandshakesAreForgottenAtOnce(t *testing.T) {
 	const limit = 4 * handshakesToCheck
 	withFakePorts(t, limit, func(t *testing.T, p *fakePorts) {
 		p.openChannel(1)
-		p.requireDecision(serveConnection, 1, grpcPort) // its handshake is still in progress
+		p.requireDecision(serveConnection, 1, GRPCPort) // its handshake is still in progress
 		for range limit - 2 {
-			p.requireDecision(serveConnection, 2, grpcPort).closed = true
+			p.requireDecision(serveConnection, 2, GRPCPort).closed = true
 		}
 
 		p.leakREST(3)
@@ -435,7 +434,7 @@ func TestAChannelIsIdleOnlyAfterItsLastCall(t *testing.T) {
 		channel := p.openChannel(1)
 		p.reportCall(channel, &stats.Begin{}, &stats.Begin{}, &stats.End{})
 		time.Sleep(time.Minute)
-		p.requireDecision(delayConnection, 1, restPort)
+		p.requireDecision(delayConnection, 1, RESTPort)
 
 		p.reportCall(channel, &stats.End{})
 		time.Sleep(minIdleTime)
@@ -448,7 +447,7 @@ func TestAChannelThatEndsDuringACallDoesNotBecomeIdle(t *testing.T) {
 	withFakePorts(t, 1, func(t *testing.T, p *fakePorts) {
 		channel := p.openChannel(1)
 		p.reportCall(channel, &stats.Begin{})
-		grpcEvents{conns: p.connections}.HandleConn(channel.ctx, &stats.ConnEnd{})
+		grpcEvents{conns: p.Limiter}.HandleConn(channel.ctx, &stats.ConnEnd{})
 		p.reportCall(channel, &stats.End{})
 
 		require.Nil(t, p.idle.nextToClose())
@@ -457,12 +456,12 @@ func TestAChannelThatEndsDuringACallDoesNotBecomeIdle(t *testing.T) {
 
 func TestAChannelThatWasReplacedDuringItsHandshakeIsNotCountedAgain(t *testing.T) {
 	withFakePorts(t, 1, func(t *testing.T, p *fakePorts) {
-		late := p.requireDecision(serveConnection, 1, grpcPort)
+		late := p.requireDecision(serveConnection, 1, GRPCPort)
 		time.Sleep(firstCallTime)
 		p.leakREST(2)
 		p.requireClosed(late)
 
-		late.ctx = grpcEvents{conns: p.connections}.TagConn(t.Context(), &stats.ConnTagInfo{LocalAddr: late.LocalAddr(), RemoteAddr: late.remote})
+		late.ctx = grpcEvents{conns: p.Limiter}.TagConn(t.Context(), &stats.ConnTagInfo{LocalAddr: late.LocalAddr(), RemoteAddr: late.remote})
 		p.reportCall(late, &stats.Begin{}, &stats.End{})
 
 		require.Equal(t, 1, p.total)
@@ -473,8 +472,8 @@ func TestAChannelThatWasReplacedDuringItsHandshakeIsNotCountedAgain(t *testing.T
 func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 	for _, state := range []http.ConnState{http.StateClosed, http.StateHijacked} {
 		withFakePorts(t, 2, func(t *testing.T, p *fakePorts) {
-			p.followHTTP(p.leakREST(1), state)
-			p.followHTTP(p.requireDecision(serveConnection, 1, restPort), state)
+			p.ConnState(p.leakREST(1), state)
+			p.ConnState(p.requireDecision(serveConnection, 1, RESTPort), state)
 
 			require.Zero(t, p.total, state)
 			require.Nil(t, p.idle.nextToClose())
@@ -489,15 +488,15 @@ func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 func BenchmarkReplaceConnection(b *testing.B) {
 	for _, hosts := range []int{1, 30_000} {
 		b.Run(fmt.Sprint(hosts, " hosts"), func(b *testing.B) {
-			cs := newConnections(30_000, slog.New(slog.DiscardHandler))
+			cs := New(30_000, 30_000, slog.New(slog.DiscardHandler))
 			n := 0
 			leak := func() {
 				n++
 				host := n % hosts
 				s := &fakeSocket{remote: &net.TCPAddr{IP: net.IPv4(10, 0, byte(host>>8), byte(host))}}
-				cs.admit(s, restPort)
-				cs.followHTTP(s, http.StateActive)
-				cs.followHTTP(s, http.StateIdle)
+				cs.admit(s, RESTPort)
+				cs.ConnState(s, http.StateActive)
+				cs.ConnState(s, http.StateIdle)
 				cs.open[s].idleSince = cs.open[s].idleSince.Add(-minIdleTime)
 			}
 			for range cs.limit {

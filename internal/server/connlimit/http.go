@@ -1,15 +1,16 @@
-package server
+package connlimit
 
 import (
 	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
+	"time"
 )
 
-// followHTTP is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
+// ConnState is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
 // the response, or with HTTP/2, all responses.
-func (cs *connections) followHTTP(socket net.Conn, state http.ConnState) {
+func (cs *Limiter) ConnState(socket net.Conn, state http.ConnState) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := cs.open[unwrap(socket)]
@@ -30,10 +31,8 @@ func (cs *connections) followHTTP(socket net.Conn, state http.ConnState) {
 	}
 }
 
-// restContext is the ConnContext hook of the REST port. It lets a handler find the connection of its request.
-func (cs *connections) restContext(ctx context.Context, socket net.Conn) context.Context {
-	ctx = recordConnectTime(ctx, socket)
-
+// ConnContext is the ConnContext hook of the REST port. It lets a handler find the connection of its request.
+func (cs *Limiter) ConnContext(ctx context.Context, socket net.Conn) context.Context {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if c := cs.open[unwrap(socket)]; c != nil {
@@ -42,36 +41,47 @@ func (cs *connections) restContext(ctx context.Context, socket net.Conn) context
 	return ctx
 }
 
-// noteRESTCall tells the connection of r about the size of the request, and about the bytes of its response. HTTP/1.1
+// NoteRESTCall tells the connection of r about the size of the request, and about the bytes of its response. HTTP/1.1
 // needs no help with a large response, because its client sends nothing while it reads.
-func noteRESTCall(r *http.Request, responseBytes int) {
+func NoteRESTCall(r *http.Request, responseBytes int) {
 	if r.TLS != nil && mayBeLarge(r) {
-		updateConnection(r.Context(), (*connections).countTwice)
+		updateConnection(r.Context(), (*Limiter).countTwice)
 	}
 	if r.ProtoMajor == 2 {
-		noteHTTP2Headers(r.Context(), headSize(r))
+		noteHTTP2Headers(r.Context(), HeadSize(r))
 		keepOpenToSend(r.Context(), responseBytes)
 	}
 }
 
-// noteUnreadBody tells the connection of r that the server has responded without reading the whole body.
-func noteUnreadBody(r *http.Request) {
+// NoteUnreadBody tells the connection of r that the server has responded without reading the whole body.
+func NoteUnreadBody(r *http.Request) {
 	isLong := r.ContentLength < 0 || r.ContentLength > largeRequestBytes
 	if r.ProtoMajor == 1 && isLong {
-		updateConnection(r.Context(), func(_ *connections, c *connection) { c.mayBeSending = true })
+		updateConnection(r.Context(), func(_ *Limiter, c *connection) { c.mayBeSending = true })
 	}
 }
 
 // mayBeSending reports whether the client of socket may still be sending a body that the server hasn't read.
-func (cs *connections) mayBeSending(socket net.Conn) bool {
+func (cs *Limiter) mayBeSending(socket net.Conn) bool {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := cs.open[socket]
 	return c != nil && c.mayBeSending
 }
 
-// headSize returns the size of the request line and the headers, in bytes.
-func headSize(r *http.Request) int {
+// Age returns how long the connection of r has been open, or 0 if no [Limiter] knows it.
+func Age(r *http.Request) time.Duration {
+	if c, ok := r.Context().Value(connectionKey{}).(*connection); ok {
+		return time.Since(c.accepted)
+	}
+	return 0
+}
+
+// HoldsLongURL reports whether an HTTP/1 connection should close after r, because net/http would keep its URL in memory.
+func HoldsLongURL(r *http.Request) bool { return len(r.RequestURI) >= longHeaderBytes }
+
+// HeadSize returns the size of the request line and the headers, in bytes.
+func HeadSize(r *http.Request) int {
 	return len(r.Method) + len(r.RequestURI) + len(r.Proto) + headersSize(r.Header)
 }
 
@@ -87,7 +97,7 @@ func headersSize(headers map[string][]string) int {
 }
 
 func mayBeLarge(r *http.Request) bool {
-	return r.ContentLength < 0 || r.ContentLength+int64(headSize(r)) > largeRequestBytes
+	return r.ContentLength < 0 || r.ContentLength+int64(HeadSize(r)) > largeRequestBytes
 }
 
 // unwrap returns the socket that the listener has admitted.
