@@ -8,14 +8,15 @@
 // Both protocols run the same interceptors, so neither can miss a limit or an access check. The function [New] lists the
 // interceptors in order, with the reasons for that order. The most important interceptors are:
 //
-//   - authenticate (authstep.go) checks the client certificate and the Authorization header, before the rest of the
+//   - authenticate (access_steps.go) checks the client certificate and the Authorization header, before the rest of the
 //     request is read.
-//   - admission (limits.go) counts the call as in flight, and only then reads the request, through grpcRequest
-//     (receive.go) for gRPC, or restCall (restrequest.go) for REST.
-//   - policy (authstep.go) checks whether the caller may make this request.
-//   - sharing (shares.go) keeps one cluster, or one kind of call, from using up the limits.
+//   - admission (admission.go) counts the call as in flight, and only then reads the request, through grpcRequest
+//     (grpc_receive.go) for gRPC, or restCall (rest_request.go) for REST.
+//   - policy (access_steps.go) checks whether the caller may make this request.
+//   - sharing (admission_shares.go) keeps one cluster, or one kind of call, from using up the limits.
 //
-// The pages of the console (console.go) also call the service through inProcess (inprocess.go).
+// A file's name begins with its part of the server, such as access, admission, grpc or rest. The pages of the console
+// (rest_console.go) also call the service through inProcess (rest_in_process.go).
 //
 // Below the calls, package connlimit limits the open connections of all three ports, and closes them gracefully.
 //
@@ -31,7 +32,7 @@
 //   - A slot is one place in a share. After getting its permit, an inspection takes a slot in each share that applies,
 //     such as its cluster's and the whole server's. It holds its slots whether it is waiting or running.
 //   - A turn is permission to run. An inspection that has its slots waits in a queue for its turn, while others
-//     finish (turns.go).
+//     finish (admission_turns.go).
 //
 // # Adding an RPC
 //
@@ -40,12 +41,12 @@
 //     generate".
 //  2. service: implement the method of CoordinatorService in a file of its own, such as service/rpc_list_keys.go.
 //  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
-//  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
-//  5. authorize (authstep.go): decide who may call the RPC. Until you do, every caller is refused.
+//  4. inProcess (rest_in_process.go): add the method, so that REST and the console can call it.
+//  5. authorize (access_steps.go): decide who may call the RPC. Until you do, every caller is refused.
 //  6. If a command needs the RPC, add the method to the client interface in cmd/coordsvc/client.go. Also add it to the
 //     REST client in internal/remote/rpcs.go, which the commands use when --server is set.
 //  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf
-//     (memory.go). If the RPC returns a list, add it to service.IsList.
+//     (admission_memory.go). If the RPC returns a list, add it to service.IsList.
 //
 // If you skip step 3 or step 4, the code doesn't compile. A test fails if the access rule (step 5) or a limit (step 7) is
 // missing. REST parses a request's fields from the URL query or the JSON body, according to their types in the .proto

@@ -44,7 +44,7 @@ type Config struct {
 	// avoids decoding all the keys first.
 	MaxKeys int
 
-	// MaxMemory limits the estimated memory of all calls in flight, in bytes (see memory.go). 0 means half of the Go
+	// MaxMemory limits the estimated memory of all calls in flight, in bytes (see admission_memory.go). 0 means half of the Go
 	// runtime's memory limit, or 1 GiB if the runtime has no limit. If necessary, that default is raised to fit one lookup
 	// of the maximum size (not counting explanations).
 	MaxMemory int64

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
@@ -215,4 +216,21 @@ func FuzzREST(f *testing.F) {
 		require.Equal(t, asJSON, w.Header().Get("Content-Type"))
 		require.True(t, json.Valid(w.Body.Bytes()), "%s", w.Body)
 	})
+}
+
+func TestListsMayBeWrittenWithBrackets(t *testing.T) {
+	for query, want := range map[string]proto.Message{
+		"keys[]=a&keys[]=b&keys[]=a":          &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b", "a"}},
+		"keys%5B0%5D=a&keys%5B10%5D=b":        &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}},
+		"keys[0]=a&keys[0]=b&keys=c&keys[]=d": &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b", "c", "d"}},
+		"keys[0]=&keys[1]=a[]":                &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"", "a[]"}},
+		"nodeIds[]=1&node_ids[]=2&racks[0]=a": &coordsvcv1.OkToStopRequest{NodeIds: []int32{1, 2}, Racks: []string{"a"}},
+		"states[]=Empty&partitions[0]=7":      &coordsvcv1.ListKeysRequest{States: []string{"Empty"}, Partitions: []int32{7}},
+	} {
+		got := want.ProtoReflect().New().Interface()
+		fields := newRequestFields(got, nil)
+		require.NoError(t, readQuery(query, fields), query)
+		require.NoError(t, fields.fill(), query)
+		require.True(t, proto.Equal(want, got), "%s gave %v", query, got)
+	}
 }

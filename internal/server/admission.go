@@ -87,7 +87,7 @@ const (
 )
 
 // grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection
-// streams, because the server reads unary requests itself (receive.go).
+// streams, because the server reads unary requests itself (grpc_receive.go).
 //
 // Automatic sizing of the flow control windows is off, because it would let a client send up to 16 MiB per stream before
 // the server reads anything. Long messages are still fast: once the server starts to read a message, grpc-go lets the
@@ -155,7 +155,7 @@ type permit struct {
 	limits *limiter
 	memory reservation
 	// onReleaseShare stops counting this call against the shares of its cluster and of its kind of call. A
-	// share is the part of the server's limits that one cluster or one kind of call may use (shares.go). The
+	// share is the part of the server's limits that one cluster or one kind of call may use (admission_shares.go). The
 	// field is nil if no share counts the call.
 	onReleaseShare func()
 }

@@ -17,7 +17,7 @@ import (
 // A shareLimiter divides the server's limits on calls in flight and on memory among the clusters and the kinds of calls,
 // so that expensive calls can't starve plain lookups, and one cluster can't starve the others. The expensive calls are
 // called inspections: lists (ListKeys, ListPartitions), checks (OkToStop, IsWhole), and lookups with explanations.
-// Inspections may have to wait in a queue (turns.go).
+// Inspections may have to wait in a queue (admission_turns.go).
 //
 //	what is limited                          in all clusters together       in one cluster
 //	inspections, running or waiting          1/4 of MaxCallsInFlight        1/4 of MaxCallsInFlight (*)

@@ -238,7 +238,7 @@ func TestEachConcurrentGRPCCallGetsTheFullTimeoutToSendItsRequest(t *testing.T) 
 	calls.Wait()
 }
 
-// This test simulates a version of grpc-go whose streams don't implement messageStream (see receive.go). The server must
+// This test simulates a version of grpc-go whose streams don't implement messageStream (see grpc_receive.go). The server must
 // fall back to normal decoding, and log the fallback only once.
 func TestServerFallsBackToStandardDecodingIfGRPCInternalsChange(t *testing.T) {
 	log := new(testenv.Buffer)
