@@ -18,7 +18,7 @@
 // A file's name begins with its part of the server, such as access, admission, grpc or rest. The pages of the console
 // (rest_console.go) also call the service through inProcess (rest_in_process.go).
 //
-// Below the calls, package connlimit limits the open connections of all three ports, and closes them gracefully.
+// Below the calls, transport.go has the fixed sizes and timeouts, and package connlimit limits the open connections.
 //
 // # Terms
 //
