@@ -19,7 +19,7 @@ type httpErrors struct {
 }
 
 // Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog. All other lines are logged at debug
-// level, because they are about a single client, or repeat the warning of [loggedListener].
+// level, because they are about a single client, or repeat the listener's warning about file descriptors.
 func (e httpErrors) Write(line []byte) (int, error) {
 	text := string(bytes.TrimSpace(line))
 	if failure, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok && e.handshakes != nil {

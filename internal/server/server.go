@@ -303,7 +303,7 @@ func (s *Server) Listen() error {
 			}
 			return fmt.Errorf("cannot listen for %s on %q (setting %s): %w%s", p.name, p.address, p.setting, err, hint)
 		}
-		*p.listener = s.conns.Listener(&loggedListener{Listener: l, logger: s.logger}, p.kind)
+		*p.listener = s.conns.Listener(l, p.kind)
 	}
 
 	for _, p := range ports {

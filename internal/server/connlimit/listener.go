@@ -4,6 +4,9 @@ import (
 	"context"
 	"net"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/lograte"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
 // admitInterval is how often a listener tries again to find room for a connection.
@@ -13,8 +16,9 @@ const admitInterval = 10 * time.Millisecond
 // in the kernel's backlog, so that they don't lose their calls.
 type limitedListener struct {
 	net.Listener
-	conns *Limiter
-	port  Port
+	conns   *Limiter
+	port    Port
+	logRate lograte.Limiter
 
 	open       context.Context // done once the listener is closed
 	markClosed context.CancelFunc
@@ -26,12 +30,15 @@ func (cs *Limiter) Listener(l net.Listener, port Port) net.Listener {
 	return &limitedListener{Listener: l, conns: cs, port: port, open: ctx, markClosed: cancel}
 }
 
-// Accept implements [net.Listener].
+// Accept implements [net.Listener]. It warns if the file descriptors have run out.
 func (l *limitedListener) Accept() (net.Conn, error) {
 	for {
 		socket, err := l.Listener.Accept()
+		if shortage := openfiles.Shortage(err); shortage != nil { // grpc-go logs nothing, and net/http 200 lines per second
+			l.logRate.Warn(l.conns.logger, "cannot accept new connections; "+openfiles.Advice, "address", l.Addr().String(), "error", shortage)
+		}
 		if err != nil {
-			return nil, err
+			return nil, err // unchanged, because the servers check its type to decide whether to retry
 		}
 		if l.waitForRoom(socket) {
 			return l.wrap(socket), nil

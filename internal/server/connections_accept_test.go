@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 )
 
 // A failingListener fails one call to Accept for each of its errnos, and then works normally.
@@ -70,11 +72,12 @@ func TestWarningAboutFileDescriptorsIsRepeatedOncePerMinute(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		l := &loggedListener{logger: slog.New(slog.NewTextHandler(&log, nil))}
+		failing := &failingListener{Listener: port}
+		l := connlimit.New(1, 1, slog.New(slog.NewTextHandler(&log, nil))).Listener(failing, connlimit.AdminPort)
 
 		for _, step := range steps {
 			time.Sleep(step.wait)
-			l.Listener = &failingListener{port, []syscall.Errno{step.errno}}
+			failing.errnos = []syscall.Errno{step.errno}
 
 			_, err := l.Accept()
 
