@@ -1,11 +1,6 @@
 package server
 
-import (
-	"time"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/keepalive"
-)
+import "time"
 
 // These limits are fixed, because nobody needs to change them.
 const (
@@ -65,37 +60,3 @@ const (
 	// When a gRPC connection reaches its maximum age, its calls get MaxTimeout plus ageGraceSlack to finish.
 	ageGraceSlack = 5 * time.Second
 )
-
-// grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection
-// streams, because the server reads unary requests itself (grpc_receive.go).
-//
-// Automatic sizing of the flow control windows is off, because it would let a client send up to 16 MiB per stream before
-// the server reads anything. Long messages are still fast: once the server starts to read a message, grpc-go lets the
-// client send the whole message.
-//
-// Connections have a maximum age, so that clients behind a load balancer reconnect and also reach new coordsvc instances.
-// At that age, calls in flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
-func grpcLimits(cfg Config) []grpc.ServerOption {
-	options := []grpc.ServerOption{
-		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
-		grpc.StaticStreamWindowSize(streamWindow),
-		grpc.StaticConnWindowSize(connWindow),
-		grpc.MaxHeaderListSize(maxHeaderBytes),
-		grpc.MaxConcurrentStreams(maxConcurrentStreams),
-		grpc.ConnectionTimeout(cfg.headerTimeout),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
-			MinTime:             minKeepaliveInterval,
-			PermitWithoutStream: true,
-		}),
-		grpc.KeepaliveParams(keepalive.ServerParameters{
-			MaxConnectionAge:      cfg.MaxConnectionAge,
-			MaxConnectionAgeGrace: cfg.MaxTimeout + ageGraceSlack,
-			Time:                  pingAfter,
-			Timeout:               pingTimeout,
-		}),
-	}
-	if cfg.TLS.Enabled {
-		options = append(options, grpc.ReadBufferSize(tlsReadBuffer))
-	}
-	return options
-}
