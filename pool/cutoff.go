@@ -27,15 +27,14 @@ const reconnectPause = 20 * time.Second
 // If Kafka lists a cut-off broker's address again, the address may belong to a replacement, while the open connections
 // still lead to the old machine. So the pool trusts the broker again only after it has closed those connections.
 //
-//	state            what happens                                            next state
-//	---------------  ------------------------------------------------------  -----------------------------------
-//	any              another broker returns a list that omits it             cut off
-//	cut off          a trusted broker lists it, or the broker that last      may be replaced
-//	                   omitted it does
-//	cut off          its own list changes, so it still gets updates          may be replaced
-//	cut off          any list includes it after [membership.mayBeRestarting] may be replaced
-//	may be replaced  at once, if reconnectAfter has passed; otherwise at     trusted, and the pool closes the
-//	                   the first such list after that time                     broker's connections
+//	state            what happens                                                          next state
+//	---------------  --------------------------------------------------------------------  ---------------
+//	any              another broker returns a list that omits it                           cut off
+//	cut off          a trusted broker lists it, or the broker that last omitted it does    may be replaced
+//	cut off          its own list changes, which shows that it still gets updates          may be replaced
+//	cut off          after a dial has failed with no connection open, any broker lists it  may be replaced
+//	may be replaced  the pool closes its connections: at once if reconnectAfter has        trusted
+//	                   passed, and otherwise at the first list after that time
 //
 // A broker starts as trusted. The list of a broker that is stale or not trusted says nothing about the other brokers,
 // unless that list has just changed.
@@ -88,22 +87,6 @@ func (m *membership) forgetOwnList() {
 // cut off, because the other brokers also omit a broker while it restarts.
 func (m *membership) mayBeRestarting() { m.peerList = peerList{} }
 
-// setCutOff moves to the next state, and reports whether the pool must now close the broker's connections.
-func (m *membership) setCutOff(cutOff bool, now instant) (mustReconnect bool) {
-	m.cutOff = cutOff
-	if cutOff {
-		m.mayBeReplaced = true
-		return false
-	}
-	if !m.mayBeReplaced || now < m.reconnectAfter {
-		return false
-	}
-
-	m.mayBeReplaced = false
-	m.reconnectAfter = now.Add(reconnectPause)
-	return true
-}
-
 // CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
 // from another broker's Metadata, and has probably lost contact with the controllers, or it has stopped applying metadata.
 // CutOff takes no lock and sends no request. The caller must not change the result.
@@ -150,9 +133,18 @@ func (c *Cluster) notePeerList(from *broker, shared *sharedList) {
 	}
 }
 
-// setCutOff marks b as cut off, or ends the mark, and closes b's connections if that is due. The caller holds c.mu.
+// setCutOff marks b as cut off, or ends the mark, as the table at [membership] shows. The caller holds c.mu.
 func (c *Cluster) setCutOff(b *broker, cutOff bool) {
-	if mustReconnect := b.membership.setCutOff(cutOff, c.clock.now()); mustReconnect {
+	m := &b.membership
+	m.cutOff = cutOff
+	if cutOff {
+		m.mayBeReplaced = true
+		return
+	}
+
+	if m.mayBeReplaced && c.clock.now() >= m.reconnectAfter {
+		m.mayBeReplaced = false
+		m.reconnectAfter = c.clock.now().Add(reconnectPause)
 		c.retireConnections(b)
 		c.wake()
 	}
