@@ -45,6 +45,7 @@ type cluster struct {
 	network      *kafkatest.Network
 	began        time.Time
 
+	started         atomic.Int64 // how many machines there have been
 	requests, dials atomic.Int64
 
 	mu       sync.Mutex

@@ -1,6 +1,7 @@
 package singlefault
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +21,8 @@ type machine struct {
 }
 
 func newMachine(c *cluster, node int32, release string, roundTrip time.Duration) *machine {
-	stub := kafkatest.NewStub(c.t, kafkatest.StubConfig{Node: node, Network: c.network, Addr: "machine:0", Release: release})
+	addr := fmt.Sprintf("machine-%d:9092", c.started.Add(1))
+	stub := kafkatest.NewStub(c.t, kafkatest.StubConfig{Node: node, Network: c.network, Addr: addr, Release: release})
 	m := &machine{Stub: stub, cluster: c, node: node, roundTrip: roundTrip}
 
 	m.SetAPI(kafkawire.APIKeyDescribeConfigs, kafkawire.VersionRange{Max: 1})
