@@ -111,7 +111,9 @@ func (c *Cluster) startDueWork() instant {
 	c.noteProblems()
 
 	next = min(next, c.dialIfUnconnected(now))
-	for _, b := range c.brokers {
+	first := c.warmNext
+	for i := range c.brokers {
+		b := c.brokers[(first+i)%len(c.brokers)]
 		b.noteState(now)
 		isUnconnected := b.open()+b.dialing == 0
 		if c.keepsWarm(b) && (isUnconnected || c.needsPreparedDial(b, now)) {
@@ -120,6 +122,7 @@ func (c *Cluster) startDueWork() instant {
 				next = min(next, max(b.health.noDialUntil, paced))
 			default:
 				c.warmAt = max(c.warmAt, now).Add(backgroundDialEvery)
+				c.warmNext = (first + i + 1) % len(c.brokers)
 				c.dial(b) // the dial wakes this goroutine when it ends
 			}
 		}

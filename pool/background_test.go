@@ -218,3 +218,21 @@ func TestPoolPausesDialsToABootstrapAddressThatRejectedItsLogin(t *testing.T) {
 		require.Equal(t, 1, network.Dials(refusing.Addr()))
 	})
 }
+
+// A firewall drops the dials to most brokers, so those dials alone could take up all of maxBackgroundDials forever.
+func TestHangingDialsDoNotKeepThePoolFromTheOtherBrokers(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 4*maxBackgroundDials, kafkatest.StubConfig{Network: network})
+		reachable, blocked := stubs[:8], stubs[8:]
+		for _, stub := range blocked {
+			network.SetSilent(stub.Addr(), true)
+		}
+
+		newCluster(t, network, kafkatest.Addrs(stubs[0])).Start()
+		time.Sleep(30 * time.Second)
+
+		for _, stub := range reachable {
+			require.Positive(t, stub.Open(), stub.Addr())
+		}
+	})
+}

@@ -56,6 +56,7 @@ type Cluster struct {
 	renewing     int                 // connections that are re-authenticating
 	renewalAt    instant             // when the next SASL session must be renewed, or 0
 	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
+	warmNext     int                 // whose turn it is for a background dial, so that hanging dials can't starve a broker
 	prepareUntil instant             // when the effect of [Cluster.Prepare] ends
 	waiters      list.List
 	discovery    discovery
