@@ -106,7 +106,7 @@ func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.membership.mayBeRestarting()
+		b.membership.noteFailedDial()
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked

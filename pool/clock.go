@@ -17,6 +17,7 @@ func (t instant) Add(d time.Duration) instant { return t + instant(d) }
 
 func (t instant) Sub(earlier instant) time.Duration { return time.Duration(t - earlier) }
 
+// scaled returns d multiplied by factor.
 func scaled(d time.Duration, factor float64) time.Duration { return time.Duration(float64(d) * factor) }
 
 // An atomicOf is an [atomic.Int64] that holds an instant or a duration.

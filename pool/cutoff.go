@@ -29,15 +29,15 @@ const reconnectPause = 20 * time.Second
 //
 //	state            what happens                                                          next state
 //	---------------  --------------------------------------------------------------------  ---------------
-//	any              another broker returns a list that omits it                           cut off
+//	any              another broker's list omits it, and overlaps its own list             cut off
 //	cut off          a trusted broker lists it, or the broker that last omitted it does    may be replaced
 //	cut off          its own list changes, which shows that it still gets updates          may be replaced
-//	cut off          after a dial has failed with no connection open, any broker lists it  may be replaced
+//	cut off          it responds or is listed after a dial failed with no connection open  may be replaced
 //	may be replaced  the pool closes its connections: at once if reconnectAfter has        trusted
 //	                   passed, and otherwise at the first list after that time
 //
 // A broker starts as trusted. The list of a broker that is stale or not trusted says nothing about the other brokers,
-// unless that list has just changed.
+// unless that list has just changed. Once the pool has forgotten a broker's own list, no list counts as omitting it.
 type membership struct {
 	cutOff         bool    // the state is "cut off"
 	mayBeReplaced  bool    // the state is "cut off" or "may be replaced"
@@ -83,9 +83,9 @@ func (m *membership) forgetOwnList() {
 	m.agreesWith = nil
 }
 
-// mayBeRestarting records that a dial has failed while no connection was open. It drops the evidence that the broker is
+// noteFailedDial records that a dial has failed while no connection was open. It drops the evidence that the broker is
 // cut off, because the other brokers also omit a broker while it restarts.
-func (m *membership) mayBeRestarting() { m.peerList = peerList{} }
+func (m *membership) noteFailedDial() { m.peerList = peerList{} }
 
 // CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
 // from another broker's Metadata, and has probably lost contact with the controllers, or it has stopped applying metadata.

@@ -92,7 +92,7 @@ func (c *Cluster) Status() ClusterStatus {
 		s.ID = *id
 	}
 	if at := c.respondedAt.Load(); at != 0 {
-		s.LastResponse = c.clock.start.Add(at.Sub(0))
+		s.LastResponse = c.clock.timeOf(at)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -426,5 +426,5 @@ func TestConnectionLimitUsesAMemoryLimitThatWasSetAfterTheStart(t *testing.T) {
 
 	require.NoError(t, err)
 	_, limit, _ := s.conns.Counts()
-	require.Equal(t, 20, limit)
+	require.Equal(t, 20, limit, "one connection per 75 KiB")
 }

@@ -15,7 +15,7 @@
 //   - policy (access_steps.go) checks whether the caller may make this request.
 //   - sharing (admission_shares.go) keeps one cluster, or one kind of call, from using up the limits.
 //
-// A file's name begins with its part of the server, such as access, admission, grpc or rest. The pages of the console
+// The files of the larger parts share a prefix: access, admission, grpc, rest or tls. The pages of the console
 // (rest_console.go) also call the service through inProcess (rest_in_process.go).
 //
 // Below the calls, transport.go has the fixed sizes and timeouts, and package connlimit limits the open connections.

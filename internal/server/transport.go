@@ -43,7 +43,7 @@ const (
 	busyBodyTimeout   = 2 * time.Second
 
 	// writeSlack is the time that an HTTP request gets for writing its response, on top of the time for reading the body and
-	// running the call. It must be enough for the largest response.
+	// running the call. It must be enough for the largest response. Package connlimit repeats it, and readBodyTimeout.
 	writeSlack = 20 * time.Second
 
 	adminIdleTimeout = 2 * time.Minute

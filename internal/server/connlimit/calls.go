@@ -10,7 +10,7 @@ import (
 // slowReadRate is how many bytes per second we expect even a slow client to read.
 const slowReadRate = 64 << 10
 
-// maxSendTime is as long as the server lets any response take to be written.
+// maxSendTime limits how long a response may keep its connection open. It equals the server's writeSlack.
 const maxSendTime = 20 * time.Second
 
 // A connection is an open connection from a caller.

@@ -21,7 +21,7 @@ const probeConnections = 8
 // A Port says which of the three ports a connection belongs to.
 type Port int
 
-// The REST port lingers before it closes a connection, and the admin port accepts a few probes beyond the limit.
+// These are the ports. Only the REST port lingers before it closes, and only the admin port may exceed the limit.
 const (
 	GRPCPort Port = iota
 	RESTPort

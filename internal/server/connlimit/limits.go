@@ -46,7 +46,7 @@ func Limits(hasTLS bool) (limit, fleetLimit int) {
 // chooseConnectionLimit returns the limit on connections for a process that may use the given bytes and file descriptors.
 func chooseConnectionLimit(memory, files, bytesEach int64) int {
 	if memory == math.MaxInt64 {
-		memory = 2 << 30 // the limit from which the server would derive its default of 1 GiB for the calls
+		memory = 2 << 30 // twice the server's defaultMemory, because the calls get half of a memory limit
 	}
 
 	// Callers always get between a quarter and three quarters of the descriptors. With 1,024, that leaves 768, and a pool

@@ -12,7 +12,7 @@ import (
 const (
 	// lingerSilence is how long a closing connection waits for more data from a client that hasn't closed its side.
 	lingerSilence = time.Second
-	// maxLingerTime is as long as the server lets any request take to arrive.
+	// maxLingerTime limits how long a closing connection discards data. It equals the server's readBodyTimeout.
 	maxLingerTime = 20 * time.Second
 	// maxLingerBytes limits how much data a closing connection discards, because reading it costs CPU time.
 	maxLingerBytes = 64 << 20

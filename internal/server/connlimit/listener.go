@@ -30,11 +30,12 @@ func (cs *Limiter) Listener(l net.Listener, port Port) net.Listener {
 	return &limitedListener{Listener: l, conns: cs, port: port, open: ctx, markClosed: cancel}
 }
 
-// Accept implements [net.Listener]. It warns if the file descriptors have run out.
+// Accept implements [net.Listener]. It warns if the file descriptors have run out, because grpc-go would log nothing, and
+// net/http would log up to 200 lines per second.
 func (l *limitedListener) Accept() (net.Conn, error) {
 	for {
 		socket, err := l.Listener.Accept()
-		if shortage := openfiles.Shortage(err); shortage != nil { // grpc-go logs nothing, and net/http 200 lines per second
+		if shortage := openfiles.Shortage(err); shortage != nil {
 			l.logRate.Warn(l.conns.logger, "cannot accept new connections; "+openfiles.Advice, "address", l.Addr().String(), "error", shortage)
 		}
 		if err != nil {
