@@ -134,6 +134,8 @@ func TestEachInvalidClientPropertiesFileCausesExactlyOneError(t *testing.T) {
 		"":                                     "has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol",
 		"spring.kafka.bootstrap-servers=a:1\n": "it is a Spring file",
 		"spring:\n  kafka:\n    bootstrap-servers: a:1\n":                    "it is a Spring file, so copy its settings into a properties file under Kafka's own names",
+		"spring.cloud.stream:\n  kafka:\n":                                   "it is a Spring file",
+		"spring:\n  kafka.bootstrap-servers: a:1\n":                          "it is a Spring file",
 		"kafka:\n  brokers: a:1\n":                                           "use --config",
 		"security.protocol=TLS\n":                                            `line 1: security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
 		"\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=a":                "line 2: sasl.mechanism: it is not set, and its default GSSAPI (Kerberos) does not match the login",
