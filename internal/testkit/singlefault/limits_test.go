@@ -75,7 +75,7 @@ var limits = []limit{
 		// With one key per request, a large call takes all connections to the address, so pool.max-connections-per-broker
 		// forbids a new one.
 		page:      "operations.md",
-		says:      "a large call can also time out if a firewall has dropped all connections",
+		says:      "a large call can also time out if a firewall has dropped the connections to a broker",
 		allows:    failedLookup,
 		faults:    []string{"connections dropped"},
 		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.release == withZooKeeper && c.load == bulk },
