@@ -228,6 +228,10 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 // applyMetadata updates the pool's brokers from a Metadata response that came from senderAddr. An empty broker list is
 // ignored, because it comes from a broker that has just started. The caller holds c.mu.
 func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr string) {
+	if isForeign(resp, c.id.id.Load()) { // it was checked just before another response told the pool its cluster's id
+		return
+	}
+
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
 	for i := range resp.Brokers {

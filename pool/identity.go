@@ -85,11 +85,16 @@ func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) e
 // require returns an error and marks the connection as broken if the Metadata response comes from another cluster.
 func (i *identity) require(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	known := i.id.Load()
-	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {
+	if !isForeign(resp, known) {
 		return nil
 	}
 	return c.Break(Unreachable, "Metadata",
 		fmt.Errorf("%w, %q and not %q; check whether another cluster has taken over this address", errOtherCluster, Excerpt(resp.ClusterID), Excerpt(*known)))
+}
+
+// isForeign reports whether resp comes from a cluster other than the known one, which may be nil.
+func isForeign(resp *kafkawire.MetadataResponse, known *string) bool {
+	return known != nil && resp.ClusterID != "" && resp.ClusterID != *known
 }
 
 // check verifies that a new connection leads to our cluster. Every connection needs this, because the server at an

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // An address can be reassigned to a broker of another cluster. That broker would answer lookups with the wrong
@@ -179,5 +180,24 @@ func TestPoolDoesNotWaitForAClusterIDIfTheBrokerLacksTheMetadataAPI(t *testing.T
 
 		require.True(t, c.Ready())
 		require.False(t, c.MaySwitch())
+	})
+}
+
+// Until the pool knows its cluster's id, two concurrent responses can both pass the check of that id.
+func TestPoolIgnoresTheBrokersOfAClusterThatRespondedSecond(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		c := newCluster(t, network, []string{alias})
+		addressAfter := func(clusterID, host string) string {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			brokers := []kafkawire.MetadataBroker{{NodeID: 1, Host: host, Port: 9092}}
+			c.applyMetadata(&kafkawire.MetadataResponse{ClusterID: clusterID, Brokers: brokers}, alias)
+			return c.byNode[1][0].addr
+		}
+
+		require.Equal(t, "a:9092", addressAfter("first", "a"))
+		require.Equal(t, "a:9092", addressAfter("second", "b"))
+		require.Equal(t, "c:9092", addressAfter("first", "c"))
+		require.Equal(t, "d:9092", addressAfter("", "d"), "a broker before Kafka 0.10.1 reports no id")
 	})
 }
