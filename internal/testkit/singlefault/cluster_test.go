@@ -45,8 +45,9 @@ type cluster struct {
 	network      *kafkatest.Network
 	began        time.Time
 
-	started         atomic.Int64 // how many machines there have been
-	requests, dials atomic.Int64
+	started atomic.Int64 // how many machines there have been
+
+	requests, connections, blockedDials atomic.Int64
 
 	mu       sync.Mutex
 	random   *rand.Rand
@@ -133,11 +134,12 @@ func (c *cluster) truth() *view {
 
 // dial connects coordsvc to whatever the address leads to on the cluster's route.
 func (c *cluster) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	c.dials.Add(1)
 	m := c.machineAt(addr)
 	if m == nil {
+		c.blockedDials.Add(1)
 		return c.network.DialContext(ctx, network, blockedAddr)
 	}
+	c.connections.Add(1)
 	return m.firewall.Pass(c.network.DialContext(ctx, network, m.Addr()))
 }
 

@@ -195,17 +195,31 @@ func (r *trial) violate(v violation, detail string) {
 }
 
 // traffic is what the service has asked of the cluster in some period.
-type traffic struct{ requests, dials int64 }
+type traffic struct {
+	requests, connections int64
+	dialsPerBlockedBroker int64 // the pool keeps trying each unreachable address, and a fault may add one
+}
 
 // measureTraffic returns the traffic of the next 30 seconds.
 func (r *trial) measureTraffic() traffic {
-	r.cluster.requests.Store(0)
-	r.cluster.dials.Store(0)
+	c := r.cluster
+	c.requests.Store(0)
+	c.connections.Store(0)
+	c.blockedDials.Store(0)
 	time.Sleep(30 * time.Second)
-	return traffic{requests: r.cluster.requests.Load(), dials: r.cluster.dials.Load()}
+
+	var blocked int64
+	for _, node := range c.truth().brokers {
+		if c.route.isBlocked(node) {
+			blocked++
+		}
+	}
+	return traffic{c.requests.Load(), c.connections.Load(), c.blockedDials.Load() / max(1, blocked)}
 }
 
 // exceeds reports whether t is clearly more than usual. The margins allow for jitter and for one more broker.
 func (t traffic) exceeds(usual traffic) bool {
-	return t.requests > usual.requests*3/2+10 || t.dials > usual.dials*3/2+5
+	return t.requests > usual.requests*3/2+10 ||
+		t.connections > usual.connections*3/2+5 ||
+		t.dialsPerBlockedBroker > usual.dialsPerBlockedBroker*3/2+2
 }
