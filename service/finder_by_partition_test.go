@@ -90,7 +90,7 @@ func replyWithInternalTopics(r *kafkatest.Request) {
 	r.Reply(resp)
 }
 
-// findAndCountSent looks up the keys, checks each result, and returns how many keys the Finder sent to brokers.
+// findAndCountSent looks up the keys, checks each result, and returns how many of them the Finder sent to brokers.
 func (p *partitionedCluster) findAndCountSent(t kafkawire.KeyType, keys []string) (sent int) {
 	p.t.Helper()
 	p.forgetRequests()
@@ -112,10 +112,14 @@ func (p *partitionedCluster) findAndCountSent(t kafkawire.KeyType, keys []string
 	}
 
 	for _, request := range p.lookups() {
-		sent += len(request)
+		if !isMadeUp(request) {
+			sent += len(request)
+		}
 	}
 	return sent
 }
+
+func isMadeUp(request []string) bool { return strings.HasPrefix(request[0], pool.MadeUpKey) }
 
 func manyKeys(n int) []string {
 	keys := make([]string, n)
