@@ -259,6 +259,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
 	}
+	// Over HTTP/2, WriteTimeout ends a call by sending a frame, which is impossible if the client has stopped reading.
+	s.rest.HTTP2.WriteByteTimeout = s.rest.WriteTimeout
 	s.admin = &http.Server{
 		Handler:           newAdmin(ready, cfg.Clusters, &s.drain.stopping, adminPages(cfg)),
 		ConnState:         s.conns.ConnState,
