@@ -9,7 +9,8 @@ import (
 // inFlight counts and limits the gRPC and REST calls that the service is working on. After closeAndWait, no call can
 // enter. A sync.WaitGroup can't do this job, because a new call's Add could race with Wait.
 type inFlight struct {
-	max int
+	max     int
+	errFull error // built once, because refused calls would pile up behind mu if each of them built its own
 
 	mu     sync.Mutex
 	calls  int
@@ -18,7 +19,9 @@ type inFlight struct {
 }
 
 func newInFlight(maxCalls int) *inFlight {
-	return &inFlight{max: maxCalls, empty: make(chan struct{})}
+	errFull := overloaded("CALLS", LimitCallsInFlight, int64(maxCalls), fmt.Sprintf("%d calls are in flight, which is the limit of this instance (setting %s); "+
+		"retry in a second; if this persists, check whether Kafka responds slowly, or add instances", maxCalls, LimitCallsInFlight))
+	return &inFlight{max: maxCalls, errFull: errFull, empty: make(chan struct{})}
 }
 
 var errStopped = stoppingError("this instance has stopped; retry, or call another instance")
@@ -31,8 +34,7 @@ func (f *inFlight) enter() error {
 	case f.closed:
 		return errStopped
 	case f.calls >= f.max:
-		return overloaded("CALLS", LimitCallsInFlight, int64(f.max), fmt.Sprintf("%d calls are in flight, which is the limit of this instance (setting %s); "+
-			"retry in a second; if this persists, check whether Kafka responds slowly, or add instances", f.max, LimitCallsInFlight))
+		return f.errFull
 	}
 	f.calls++
 	return nil

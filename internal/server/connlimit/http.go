@@ -11,6 +11,10 @@ import (
 // ConnState is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
 // the response, or with HTTP/2, all responses.
 func (cs *Limiter) ConnState(socket net.Conn, state http.ConnState) {
+	if state == http.StateActive {
+		paceIfHTTP2(socket)
+	}
+
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := cs.open[unwrap(socket)]

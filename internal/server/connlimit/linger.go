@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -27,6 +28,7 @@ type lingeringSocket struct {
 	*net.TCPConn
 	listener *limitedListener
 	lingered sync.Once
+	isPaced  atomic.Bool // see [lingeringSocket.Read]
 }
 
 // Close implements [net.Conn].
