@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -62,6 +63,9 @@ func serveRESTInMemory(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, ch
 
 	port := &pipeListener{accepted: make(chan net.Conn), closed: make(chan struct{})}
 	go func() { _ = s.serveREST(s.conns.Listener(port, connlimit.RESTPort)) }()
-	t.Cleanup(func() { s.rest.Close() })
+	t.Cleanup(func() {
+		s.rest.Close()
+		time.Sleep(time.Minute) // if both sides close at once, nobody reads their TLS alerts, and the writes must time out
+	})
 	return s, port
 }
