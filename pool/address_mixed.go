@@ -330,7 +330,7 @@ func differentLists(a, b *profile, conclusion string) *AddressProblem {
 	}
 	return &AddressProblem{
 		Kind: MixedClusters, Advice: keepOneCluster,
-		Message: fmt.Sprintf("the addresses in kafka.brokers list no broker in common (%s; %s), so they %s; results can come from any of them",
+		Message: fmt.Sprintf("the addresses in kafka.brokers list no broker in common (%s; %s), so they %s",
 			lists(a), lists(b), conclusion),
 	}
 }

@@ -38,7 +38,7 @@ var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 // identify returns the id of the broker on a lease's connection, or NoNode if the pool can't tell. It normally remembers
 // the result for the connection. expectedID is the caller's best guess, which identify tests first (see askByConfigs).
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
-	if l.conn.identified {
+	if c.clock.now() < l.conn.identifiedUntil {
 		return c.reconcileNodeID(l, l.conn.leadsTo), nil
 	}
 	node, err := c.askByConfigs(ctx, l, expectedID)
@@ -69,12 +69,12 @@ func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known := c.leadsTo(b); node == kafkawire.NoNode && known != kafkawire.NoNode {
-		cn.identified, cn.leadsTo = true, node
+		cn.noteIdentity(node, c.clock.now())
 		return known
 	}
 	changed := b.identifiedConn != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
-	cn.identified, cn.leadsTo = true, node
+	cn.noteIdentity(node, c.clock.now())
 	// The pool uses one connection, b.identifiedConn, to tell which broker is behind this address. While that connection is
 	// open and leads to the wrong broker, don't store another one in the field, or the problem would no longer be reported.
 	if changed && (b.identifiedConn == cn || !c.leadsToWrongBroker(b)) {
@@ -84,6 +84,16 @@ func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 		}
 	}
 	return node
+}
+
+// noteIdentity records which broker the connection leads to. A failure to find out is not final, because an ACL may change.
+func (c *conn) noteIdentity(node int32, now instant) {
+	if node != kafkawire.NoNode {
+		c.identifiedUntil = endOfTime
+	} else if now >= c.identifiedUntil {
+		c.identifiedUntil = now.Add(askAgainAfter)
+	}
+	c.leadsTo = node
 }
 
 // Identified reports whether the pool has found out which broker actually responds at the given node's address. It is also

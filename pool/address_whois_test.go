@@ -140,3 +140,20 @@ func TestPoolStopsAskingBrokersForTheirNodeIDIfAnACLForbidsIt(t *testing.T) {
 		require.Equal(t, 1, countRequests(stubs, kafkawire.APIKeyOffsetFetch))
 	})
 }
+
+func TestPoolIdentifiesAnOpenConnectionAfterTheACLWasGranted(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := brokersDenyingConfigs(t, network, denyGroups)
+		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
+		c.Start()
+		requireReachable(t, c, 1)
+		require.False(t, c.Identified(1))
+
+		stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Default)
+		accepted := stubs[0].Accepted()
+		time.Sleep(askAgainAfter + time.Second)
+		requireReachable(t, c, 1)
+		require.True(t, c.Identified(1))
+		require.Equal(t, accepted, stubs[0].Accepted())
+	})
+}

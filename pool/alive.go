@@ -219,9 +219,10 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.epoch = b.epoch
 	cn.opened = fresh.opened
 	cn.expires = fresh.expires
+	cn.offset = fresh.offset
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
-	cn.identified = false
+	cn.identifiedUntil = 0
 	if b.identifiedConn == cn {
 		b.identifiedConn = nil
 	}

@@ -90,7 +90,7 @@ func TestPoolReconnectsThroughALoadBalancerOnlyForANewerList(t *testing.T) {
 		ours, visited int64
 		reconnects    int64
 	}{
-		"our broker is cut off":        {ours: 100, visited: 200, reconnects: 1},
+		"the offsets are the same":     {ours: 200, visited: 200, reconnects: 1},
 		"the visited broker is stale":  {ours: 200, visited: 100, reconnects: 0},
 		"the visit shows us no offset": {ours: 200, visited: -1, reconnects: 1},
 	} {

@@ -37,8 +37,6 @@ type broker struct {
 	cancel   func()          // cancels b.base when the pool drops this address
 	node     atomic.Int32    // the node id, or -1 if it is not known
 
-	dropsFeatures bool // a proxy seems to drop ApiVersions v3; only [Cluster.readOffset] uses this field
-
 	// Under mu:
 	health           health
 	stall            stall
@@ -53,6 +51,7 @@ type broker struct {
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	membership       membership                 // whether the other brokers still list the broker, see cutoff.go
 	progress         progress                   // whether the broker keeps applying metadata, see stale.go
+	featuresRetest   retest                     // when to try ApiVersions v3 again, if a proxy seems to drop it
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int

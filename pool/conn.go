@@ -10,19 +10,20 @@ import (
 // A conn is a connection together with the pool's bookkeeping for it. Times are readings of Cluster.clock, in nanoseconds.
 type conn struct {
 	*kafkaconn.Conn
-	accepted       bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]
-	epoch          int64                   // broker.epoch when the dial began; if the two differ, the connection isn't reused
-	opened         instant                 // when the dial began
-	expires        instant                 // when the connection reaches its maximum age
-	respondedAt    instant                 // when the last response came; only the lease's holder writes this
-	idleSince      instant                 // when the connection last became idle
-	closeOnRelease bool                    // set by [Lease.Retire]
-	awaitsResponse bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
-	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
-	lent           atomic.Bool             // a caller holds the connection; false while the pool itself uses it
-	authorizer     presence                // whether the broker has an authorizer; only the lease's holder uses this
-	identified     bool                    // leadsTo is valid; only the lease's holder writes either field, under Cluster.mu
-	leadsTo        int32                   // the id of the broker at the other end; NoNode if we couldn't find out
+	accepted        bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]
+	epoch           int64                   // broker.epoch when the dial began; if the two differ, the connection isn't reused
+	opened          instant                 // when the dial began
+	expires         instant                 // when the connection reaches its maximum age
+	respondedAt     instant                 // when the last response came; only the lease's holder writes this
+	idleSince       instant                 // when the connection last became idle
+	offset          int64                   // the applied offset that the broker last reported on it, or 0; see stale.go
+	closeOnRelease  bool                    // set by [Lease.Retire]
+	awaitsResponse  bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
+	session         atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
+	lent            atomic.Bool             // a caller holds the connection; false while the pool itself uses it
+	authorizer      presence                // whether the broker has an authorizer; only the lease's holder uses this
+	identifiedUntil instant                 // until when leadsTo is valid; only the lease's holder writes either field, under Cluster.mu
+	leadsTo         int32                   // the id of the broker at the other end; NoNode if we couldn't find out
 }
 
 // presence records whether a broker has a feature, or that we don't know yet.

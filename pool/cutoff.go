@@ -178,7 +178,12 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 
 // publishCutOff updates the result of [Cluster.CutOff]. The caller holds c.mu.
 func (c *Cluster) publishCutOff() {
-	c.hasStaleBroker = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && b.progress.stale })
+	c.staleOffset = 0
+	for _, b := range c.brokers {
+		if b.discovered && b.progress.stale {
+			c.staleOffset = max(c.staleOffset, b.progress.offset)
+		}
+	}
 
 	var addrs []string
 	for _, b := range c.brokers {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 // MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to ask a broker whether it serves a
@@ -133,12 +134,15 @@ func queuesGroups(l *Lease, _ kafkawire.Request) bool {
 func usesZooKeeper(l *Lease, _ kafkawire.Request) bool { return l.UsesZooKeeper() }
 
 // UsesZooKeeper reports whether the broker keeps the state of the cluster in ZooKeeper.
-func (l *Lease) UsesZooKeeper() bool {
+func (l *Lease) UsesZooKeeper() bool { return l.conn.usesZooKeeper() }
+
+func (c *conn) usesZooKeeper() bool {
 	const (
 		leaderAndIsr kafkawire.APIKey  = 4  // KRaft brokers don't offer this API
 		firstOfKRaft kafkawire.Version = 10 // every KRaft broker offers this version of Metadata
 	)
-	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
+	versions := c.Versions()
+	return versions.Offered(leaderAndIsr) != kafkaconn.NoVersions || versions.Common(kafkawire.APIKeyMetadata) < firstOfKRaft
 }
 
 // ExpectZooKeeper tells the pool that any request on this lease may block on ZooKeeper, until the lease is released. Call

@@ -8,37 +8,43 @@ import "slices"
 // only those with the best rank. If their connections are all busy, the caller waits rather than getting a worse broker.
 const (
 	rankServing              = iota // Metadata lists the broker, or no broker has been discovered
+	rankAlias                       // a bootstrap address that Metadata does not list, while too few discovered brokers work
 	rankCallerAvoids                // the caller has asked to avoid the broker, in [Want.Avoid]
-	rankFallback                    // a bootstrap address that Metadata does not list
+	rankFallback                    // a bootstrap address that Metadata does not list, while enough discovered brokers work
 	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid
 	rankMayBeReplaced               // the broker is no longer cut off, but its connections may still lead to an old machine
 	rankCutOff                      // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
+	rankCallerAvoidsCutOff          // a broker that is cut off or stale, and that the caller has also asked to avoid
 	rankNone                        // worse than any broker; a search starts with this rank
 )
 
 func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 	callerAvoids := slices.Contains(want.Avoid, b.addr)
+	isOutdated := b.membership.isCutOff() || c.mayBeStale(b)
+	isUnlisted := c.discovered > 0 && !b.discovered
+	isFallback := isUnlisted && !c.onBootstrap()
 	switch {
+	case callerAvoids && isOutdated:
+		return rankCallerAvoidsCutOff
 	case b.health.avoid(now):
 		return rankAvoided
-	case b.membership.isCutOff(), c.mayBeStale(b):
+	case isOutdated:
 		return rankCutOff
 	case !b.membership.isTrusted():
 		return rankMayBeReplaced
-	case callerAvoids && c.isFallback(b):
+	case callerAvoids && isFallback:
 		return rankCallerAvoidsFallback
 	case callerAvoids:
 		return rankCallerAvoids
-	case c.isFallback(b):
+	case isFallback:
 		return rankFallback
+	case isUnlisted:
+		return rankAlias
 	default:
 		return rankServing
 	}
 }
-
-// isFallback reports whether the pool has discovered brokers, and b is not one of them. The caller holds c.mu.
-func (c *Cluster) isFallback(b *broker) bool { return c.discovered > 0 && !b.discovered }
 
 // nextIdle chooses the broker whose idle connection a caller should get, or returns nil if the caller must
 // wait. Among the connected brokers that suit want, it considers only those with the best rank (see

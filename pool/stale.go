@@ -17,6 +17,10 @@ import (
 // reported a round earlier, so a lag of a few seconds or a slow link doesn't count. Kafka documents only that the value
 // grows, and a proxy may invent it. So a broker that is behind becomes stale only if its own offset stands still, and it
 // stays stale until it has caught up.
+//
+// Two more files handle an address that can lead to several brokers, such as that of a load balancer.
+// stale_connections.go compares its connections with each other, and stale_standstill.go looks for a second opinion if
+// no offset grows.
 
 // offsetsInterval is the pause between two rounds. The pool needs up to two rounds to notice a stale broker. The pause is
 // a little shorter than two ping intervals, so that an idle broker gets this request instead of every second ping.
@@ -25,14 +29,18 @@ const offsetsInterval = 2*pingInterval - time.Second
 // progress is what the pool knows about the metadata that a broker has applied. [Cluster.mu] guards it.
 type progress struct {
 	offset   int64 // the latest applied offset, or 0 if the broker reports none
+	floor    int64 // an offset that every working broker has had a round to reach, or 0; see stale_connections.go
 	advances bool  // the offset has grown, so it isn't just a constant that a proxy has cached
 	stale    bool
+
+	refusedDials int // how many new connections in a row were below the floor
 }
 
 // mayBeStale reports whether b is stale, or is a bootstrap address that could lead to a stale broker, as the address of a
-// load balancer does. The caller holds c.mu.
+// load balancer does. Such an address is cleared once it has reported a higher offset. The caller holds c.mu.
 func (c *Cluster) mayBeStale(b *broker) bool {
-	return b.progress.stale || c.hasStaleBroker && c.isFallback(b)
+	mayLeadToStale := !b.discovered && c.staleOffset > 0 && b.progress.offset <= c.staleOffset
+	return b.progress.stale || mayLeadToStale
 }
 
 // startRoundIfDue starts a round if one is due, and returns when to call it again. The caller holds c.mu.
@@ -55,7 +63,10 @@ func (c *Cluster) startRoundIfDue(now instant) instant {
 
 // runRound marks the stale brokers, and schedules the next round.
 func (c *Cluster) runRound() {
-	c.compareOffsets(c.readOffsets())
+	offsets := c.readOffsets()
+	c.checkStandstill(offsets)
+	c.compareOffsets(offsets)
+	c.sweep() // rechecks the idle connections that were not part of the round
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,8 +104,7 @@ func (c *Cluster) readOffsets() map[*broker]int64 {
 	return offsets
 }
 
-// readOffset returns the applied offset of a broker, or 0 if it reports none. For the broker's health, the request counts
-// as a ping, because a response doesn't show that lookups work.
+// readOffset returns the applied offset of a broker, or 0 if it reports none.
 func (c *Cluster) readOffset(b *broker) (int64, error) {
 	lease, err := c.acquire(c.base, Want{Addr: b.addr, noDial: true}, math.MaxInt)
 	if err != nil {
@@ -102,23 +112,60 @@ func (c *Cluster) readOffset(b *broker) (int64, error) {
 	}
 	defer lease.Release()
 
-	v := lease.featuresVersion()
-	hasOffset := v >= withFeatures && !lease.UsesZooKeeper() // with ZooKeeper, the same field counts something else
-	hasFallenBack := v > lease.conn.Versions().APIVersions
-	if !hasOffset || hasFallenBack && b.dropsFeatures {
+	before := lease.conn.offset
+	offset, err := lease.appliedOffset()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := &b.progress
+	switch {
+	case err != nil:
+	case offset <= 0 || offset < before: // Kafka's offsets never go back on a connection, so the floor means nothing
+		p.floor = 0
+	case p.advances && offset < p.offset: // this connection leads to another broker than that of the last round
+		p.floor = p.offset
+		return 0, errBelowFloor
+	}
+	return offset, err
+}
+
+// appliedOffset asks the broker for its applied offset, and returns 0 if it reports none. For the broker's health, the
+// request counts as a ping, because a response doesn't show that lookups work.
+func (l *Lease) appliedOffset() (int64, error) {
+	c, b := l.cluster, l.broker
+	c.mu.Lock()
+	dropsFeatures := !b.featuresRetest.isDue(c.clock.now())
+	c.mu.Unlock()
+
+	v := l.featuresVersion()
+	hasOffset := v >= withFeatures && !l.UsesZooKeeper() // with ZooKeeper, the same field counts something else
+	hasFallenBack := v > l.conn.Versions().APIVersions
+	if !hasOffset || hasFallenBack && dropsFeatures {
 		return 0, nil
 	}
 
 	// A response to ApiVersions alone would hide a missing login, see [Lease.mayPingWithoutList].
-	if !lease.conn.Accepted() {
-		if err := lease.ping(c.base); err != nil {
+	if !l.conn.Accepted() {
+		if err := l.ping(c.base); err != nil {
 			return 0, err
 		}
 	}
 
 	resp := new(kafkawire.APIVersionsResponse)
-	_, err = lease.exchangeOrReplace(c.base, oneRequest(c.connections.APIVersionsRequest(), resp, v))
-	b.dropsFeatures = err != nil && hasFallenBack // asking again would cost a connection in every round
+	_, err := l.exchangeOrReplace(c.base, oneRequest(c.connections.APIVersionsRequest(), resp, v))
+	if hasFallenBack && err == nil {
+		b.dialer.Forget() // the fallback was needless, and hides the offset of new connections
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case err == nil:
+		b.featuresRetest = retest{}
+		l.conn.offset = resp.FinalizedFeaturesEpoch
+	case hasFallenBack: // a proxy may drop this version, and then each try costs a connection
+		b.featuresRetest.postpone(c.clock.now(), maxRetestPause)
+	}
 	return resp.FinalizedFeaturesEpoch, err
 }
 
@@ -131,19 +178,28 @@ func (c *Cluster) compareOffsets(offsets map[*broker]int64) {
 	for b, offset := range offsets {
 		target = max(target, b.progress.targetForOthers(offset))
 	}
+	if isStandstill(offsets) { // what the brokers that no longer respond had reached is then the only evidence
+		for _, b := range c.brokers {
+			target = max(target, b.progress.floor)
+		}
+	}
 
 	for b, offset := range offsets {
 		wasStale := b.progress.stale
 		b.progress.note(offset, target)
 		switch isStale := b.progress.stale; {
 		case isStale && !wasStale:
-			b.log.Warn("the broker has stopped applying metadata, so lookups go to other brokers; check its log, its disks and the controllers",
-				"applied_offset", offset, "expected_offset", target)
+			b.logStale(offset, target)
 		case wasStale && !isStale:
 			b.log.Info("the broker is applying metadata again")
 		}
 	}
 	c.publishCutOff()
+}
+
+func (b *broker) logStale(offset, expected int64) {
+	b.log.Warn("the broker has stopped applying metadata, so coordsvc no longer uses its results; check its log, its disks and the controllers",
+		"applied_offset", offset, "expected_offset", expected)
 }
 
 // targetForOthers returns the offset that the other brokers must have reached, now that this broker reports latest. That
@@ -165,8 +221,12 @@ func (p *progress) note(latest, target int64) {
 		*p = progress{}
 	case latest == p.offset:
 		p.stale = p.stale || isBehind // the broker stays stale even if no other broker responds anymore
+		if p.advances {
+			p.floor = latest
+		}
 	default:
 		p.stale = p.stale && isBehind
+		p.floor = p.offset + 1
 		p.advances = true
 	}
 	p.offset = latest

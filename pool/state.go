@@ -65,7 +65,8 @@ type Cluster struct {
 
 	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
 	offsetsDue       instant // when the next round of stale.go is due, or endOfTime during a round
-	hasStaleBroker   bool    // a discovered broker is stale; [Cluster.publishCutOff] keeps this up to date
+	staleOffset      int64   // the highest offset of a stale discovered broker, or 0; [Cluster.publishCutOff] updates it
+	standstill       standstill
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running

@@ -9,13 +9,14 @@
 //	trial_test.go        runs one cell, and checks each call
 //	singlefault_test.go  chooses the cells
 //
-// A cell is one combination of a route, a fault, the faulty broker, a Kafka version and a load. "go test" runs a sample
-// of the cells, and "make test-full-size" runs them all.
+// A cell is one combination of a route, a fault, the faulty broker, a Kafka version and a load. Faults that outdate a
+// broker's metadata also run in an early variant, one second after the service has started. "go test" runs a sample of the
+// cells, and "make test-full-size" runs them all.
 //
 // # What is checked
 //
 //   - No lookup fails.
-//   - From 30 seconds after a fault has begun or ended, a result names the true coordinator or has a warning.
+//   - From 30 seconds after a fault has begun or ended, a result names the true coordinator.
 //   - From 30 seconds after a fault has ended, no result has a warning, and the service sends about as many requests and
 //     opens about as many connections as before the fault.
 //

@@ -30,38 +30,10 @@ var limits = []limit{
 	},
 	{
 		page:      "operations.md",
-		says:      "If that broker is cut off or stale, results are wrong without a warning",
+		says:      "With ZooKeeper, results can be wrong without a warning",
 		allows:    wrongResult,
-		faults:    []string{"cut off", "replaced", "stale"},
-		appliesTo: cell.hitsOnlyAdvertisedAddress,
-	},
-	{
-		page:      "operations.md",
-		says:      "if it can't find a coordinator, the lookup fails",
-		allows:    failedLookup,
-		faults:    []string{"not available", "loading"},
-		appliesTo: cell.hitsOnlyAdvertisedAddress,
-	},
-	{
-		page:      "operations.md",
-		says:      "no time is guaranteed, and until then results are wrong without a warning",
-		allows:    wrongResult,
-		faults:    []string{"cut off"},
-		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && !c.route.noDiscovery },
-	},
-	{
-		page:      "operations.md",
-		says:      "Without discovery, a cut-off broker stays unnoticed too",
-		allows:    wrongResult,
-		faults:    []string{"cut off"},
-		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.route.noDiscovery },
-	},
-	{
-		page:      "operations.md",
-		says:      "A stale broker stays unnoticed, and so does an old machine once its replacement has registered",
-		allows:    wrongResult,
-		faults:    []string{"stale", "replaced"},
-		appliesTo: cell.hasOnlyBalancer,
+		faults:    []string{"cut off", "replaced"},
+		appliesTo: func(c cell) bool { return c.hasOnlyBalancer() && c.release == withZooKeeper },
 	},
 	{
 		// Some of these faults rarely fail a lookup, but the load balancer may choose the same broker any number of times.
@@ -88,18 +60,11 @@ func (c cell) allows(v violation) bool {
 	})
 }
 
+// hasOnlyBalancer reports whether the healthy brokers can be reached only through a load balancer.
 func (c cell) hasOnlyBalancer() bool {
-	usesAdvertised := !c.route.noDiscovery && len(c.reachableNodes()) > 0
+	isAdvertisedAndHealthy := func(node int32) bool { return node != c.node && !c.route.isBlocked(node) }
+	usesAdvertised := !c.route.noDiscovery && slices.ContainsFunc(faultyNodes, isAdvertisedAndHealthy)
 	return slices.Equal(c.route.bootstrap, balancer) && !usesAdvertised
-}
-
-// hitsOnlyAdvertisedAddress reports whether the faulty broker is the only one whose advertised address works.
-func (c cell) hitsOnlyAdvertisedAddress() bool {
-	return slices.Equal(c.reachableNodes(), []int32{c.node})
-}
-
-func (c cell) reachableNodes() []int32 {
-	return slices.DeleteFunc(slices.Clone(faultyNodes), c.route.isBlocked)
 }
 
 func TestManualAdmitsEveryLimit(t *testing.T) {

@@ -37,6 +37,7 @@ var routes = []route{
 	{name: "one bootstrap", bootstrap: advertised[:1]},
 	{name: "balancer and advertised", bootstrap: balancer},
 	{name: "only balancer", bootstrap: balancer, blocks: allBut()},
+	{name: "balancer and one advertised", bootstrap: balancer, blocks: allBut(1)},
 	{name: "aliases", bootstrap: aliases, blocks: allBut()},
 	{name: "aliases and firewall", bootstrap: aliases, blocks: allBut(), hangs: true},
 	{name: "aliases and one advertised", bootstrap: aliases, blocks: allBut(1)},

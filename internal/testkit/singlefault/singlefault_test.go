@@ -54,11 +54,16 @@ type cell struct {
 	release string
 	load    load
 	node    int32  // the faulty broker
+	isEarly bool   // the fault begins before the pool's first round of offsets, so the pool has never seen one grow
 	seed    uint64 // chooses everything else
 }
 
 func (c cell) String() string {
-	return fmt.Sprintf("%s/%s/%s/%s/broker %d", c.route.name, c.fault.name, c.release, c.load.name, c.node)
+	fault := c.fault.name
+	if c.isEarly {
+		fault += " early"
+	}
+	return fmt.Sprintf("%s/%s/%s/%s/broker %d", c.route.name, fault, c.release, c.load.name, c.node)
 }
 
 func (c cell) hasFault(names ...string) bool { return slices.Contains(names, c.fault.name) }
@@ -69,7 +74,8 @@ func (c cell) isInSample() bool {
 	// With KRaft, the check for stale brokers makes up for a cut-off broker that the pool has missed.
 	needsZooKeeperToo := c.hasFault("cut off", "replaced")
 	isDemanding := c.node == 1 && c.load == steady && (c.release == withKRaft || needsZooKeeperToo)
-	return isDemanding || c.seed%100 == 0
+	mayBeOnlyConnection := c.isEarly && c.hasOnlyBalancer() && c.load == steady // the load balancer chooses the broker
+	return isDemanding || mayBeOnlyConnection || c.seed%100 == 0
 }
 
 func allCells() []cell {
@@ -84,6 +90,13 @@ func allCells() []cell {
 					}
 				}
 			}
+		}
+	}
+
+	for _, c := range cells {
+		if c.release == withKRaft && c.hasFault("cut off", "stale", "replaced") {
+			c.isEarly = true
+			cells = append(cells, c)
 		}
 	}
 	return cells
