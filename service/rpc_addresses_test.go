@@ -55,11 +55,7 @@ func TestOkToStopSaysUnknownIfBootstrapAddressesBelongToDifferentClusters(t *tes
 		require.NoError(t, err)
 		require.True(t, keys.GetIncomplete())
 
-		for _, explain := range []bool{false, true} {
-			found, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", Explain: explain})
-			require.NoError(t, err)
-			require.Contains(t, found.GetWarning(), "belong to different clusters")
-		}
+		requireLookupsFail(t, s, ReasonMixedClusters, "belong to different clusters")
 	})
 }
 

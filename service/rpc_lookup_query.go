@@ -20,12 +20,6 @@ type query struct {
 	readOnly bool
 	began    time.Time
 	deadline time.Time
-	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
-	// broker's address. The response then gets a warning.
-	//
-	// The field is set before the response is built, so that a lookup without explanations can be repeated at another
-	// broker (see replaceIfStale). It is not updated if a broker turns out to be cut off later.
-	staleSource string
 }
 
 // A lookupRequest is the request of FindCoordinators or GetCoordinator. It exposes some of the fields that they share.

@@ -7,7 +7,7 @@ import (
 // respond builds the response to a lookup from its results, and adds any warnings.
 func (s *CoordinatorService) respond(q *query, results []Result) *coordsvcv1.FindCoordinatorsResponse {
 	resp := resultsToProto(results, s.errorWriter(q))
-	resp.Warning = s.warning(q)
+	resp.Warning = s.warning()
 	s.warnOfLostCoordinators(resp.Results)
 	return resp
 }

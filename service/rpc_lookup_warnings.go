@@ -2,7 +2,6 @@ package service
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -11,28 +10,17 @@ import (
 
 // This file adds warnings to the responses of lookups. It uses only what the pool already knows, and sends no request.
 
-// warning returns the warning for the whole response, or nil. There is one if the bootstrap addresses lead to different
-// clusters, or if results come from a broker with stale metadata.
-func (s *CoordinatorService) warning(q *query) *string {
-	if mixed := s.inspector.Mixed(); mixed != nil {
-		return new(english.Capitalized(mixed.Error()))
+// warning returns the warning for the whole response, or nil. There is one if the bootstrap addresses have moved to
+// another cluster, or if the cluster's metadata stands still.
+func (s *CoordinatorService) warning() *string {
+	if moved := s.inspector.Mixed(); moved != nil {
+		return new(english.Capitalized(moved.Error()))
 	}
-	if q.staleSource != "" {
-		return new(fmt.Sprintf("The results may be out of date, because they come from the broker at %s, which another broker no longer lists, "+
-			"or which has stopped applying metadata. Check that broker's log, and the network between the brokers and the controllers.", q.staleSource))
+	if s.cluster.StandsStill() {
+		return new("The results may be out of date, because no broker that coordsvc can reach is applying metadata. " +
+			"Check that the controllers have a quorum, and that the brokers can reach them.")
 	}
 	return nil
-}
-
-// cutOffSource checks whether any of the results came from a broker with outdated metadata (see [pool.Cluster.CutOff]). It
-// returns that broker's address, or "" if there is none.
-func (s *CoordinatorService) cutOffSource(results []Result) string {
-	for _, addr := range s.cluster.CutOff() {
-		if slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy == addr }) {
-			return addr
-		}
-	}
-	return ""
 }
 
 // warnOfLostCoordinators sets the warning of each result whose coordinator has stopped responding.

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -8,6 +9,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
@@ -23,6 +27,31 @@ func lookUpKey(t *testing.T, s *CoordinatorService) *coordsvcv1.GetCoordinatorRe
 	resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
 	require.NoError(t, err)
 	return resp
+}
+
+// requireLookupsFail checks that each way to look up a key fails with a retriable error.
+func requireLookupsFail(t *testing.T, s *CoordinatorService, reason Reason, cause string) {
+	t.Helper()
+	keys := []string{groupOnBroker2}
+	_, one := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+	_, many := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(500)})
+	_, explained := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys, Explain: true})
+	for _, err := range []error{one, many, explained} {
+		require.Equal(t, codes.Unavailable, status.Code(err), err)
+		require.ErrorContains(t, err, cause)
+		info, isInfo := status.Convert(err).Details()[0].(*errdetails.ErrorInfo)
+		require.True(t, isInfo)
+		require.EqualValues(t, reason, info.GetReason())
+		require.Equal(t, "true", info.GetMetadata()["retriable"])
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	results, err := s.finder.Find(ctx, kafkawire.KeyTypeGroup, keys)
+	require.NoError(t, err)
+	require.NotNil(t, results[0].Err)
+	require.Equal(t, reason, results[0].Err.Reason)
+	require.Zero(t, results[0].Coordinator)
 }
 
 func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
@@ -163,22 +192,6 @@ func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 	}
 }
 
-// A lookup warns that its result may be stale if the result came from a fenced broker. In this test, the broker is fenced
-// only after it has answered, so there must be no warning.
-func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var fenced atomic.Bool
-		s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, addressChoices["no discovery"])
-		q := new(query)
-		results := s.replaceIfStale(t.Context(), q, []Result{{Key: groupOnBroker2, AnsweredBy: brokerAddr(2)}})
-
-		fenced.Store(true)
-		require.Eventually(t, func() bool { return s.cluster.CutOff() != nil }, time.Minute, time.Second)
-
-		require.Empty(t, s.respond(q, results).GetWarning())
-	})
-}
-
 // The only bootstrap broker is broker 2, which is fenced and still names itself as the coordinator. The real one is broker
 // 3. When a lookup is repeated, as in the watch command, every lookup after the first must return broker 3.
 func TestLookupsStayCorrectWhileTheBootstrapBrokerIsFenced(t *testing.T) {
@@ -194,7 +207,7 @@ func TestLookupsStayCorrectWhileTheBootstrapBrokerIsFenced(t *testing.T) {
 	})
 }
 
-func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
+func TestLookupFailsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	synctest.Test(t, func(t *testing.T) {
@@ -204,9 +217,12 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 		l.kill(1)
 		l.kill(3)
 		time.Sleep(time.Minute)
-		resp := lookUpKey(t, s)
-		require.EqualValues(t, 2, resp.GetResult().GetCoordinator().GetNodeId())
-		require.Contains(t, resp.GetWarning(), "they come from the broker at broker-2:9092, which another broker no longer lists")
+		requireLookupsFail(t, s, ReasonMetadataOutdated, "no longer lists the broker at broker-2:9092")
+
+		fenced.Store(false)
+		l.repair()
+		time.Sleep(30 * time.Second)
+		require.EqualValues(t, 2, lookUpKey(t, s).GetResult().GetCoordinator().GetNodeId())
 	})
 }
 
@@ -233,7 +249,7 @@ func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 }
 
 // Broker 3 stops applying metadata, and so it doesn't learn that the coordinator has moved away from broker 2.
-func TestLookupsAvoidAStaleBrokerAndWarnIfItIsTheLastOne(t *testing.T) {
+func TestLookupsAvoidAStaleBrokerAndFailIfItIsTheLastOne(t *testing.T) {
 	for name, choice := range addressChoices {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -253,7 +269,7 @@ func TestLookupsAvoidAStaleBrokerAndWarnIfItIsTheLastOne(t *testing.T) {
 
 				l.kill(1)
 				time.Sleep(time.Minute)
-				require.Contains(t, lookUpKey(t, s).GetWarning(), "has stopped applying metadata")
+				requireLookupsFail(t, s, ReasonMetadataOutdated, "has applied newer metadata")
 			})
 		})
 	}

@@ -87,6 +87,7 @@ func wholeFailure(results []Result) error {
 var wholeReasons = map[Reason]bool{
 	ReasonBrokerUnreachable: true, ReasonTLSFailed: true, ReasonSASLFailed: true, ReasonNotAKafkaBroker: true,
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,
+	ReasonMetadataOutdated: true, ReasonMixedClusters: true,
 }
 
 // statusOf returns the status of a failure that concerns the whole call.

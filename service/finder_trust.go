@@ -1,0 +1,101 @@
+package service
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// This file turns a result into an error if the pool has evidence against it: the result may come from the wrong cluster,
+// or it comes from a broker with outdated metadata.
+
+// findTrusted looks up the keys, and fails all of them if the bootstrap addresses lead to several clusters. Each batch
+// checks its own broker, see [batch.received].
+func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]Result, error) {
+	find := f.byPartition.find // calls findEach for the keys that must be sent
+	if !f.hasChecked.Load() {
+		find = f.findFirst
+	}
+	results, err := find(ctx, p, keys)
+
+	if e := f.mixedFailure(); e != nil {
+		for i := range results {
+			results[i] = Result{Key: keys[i], Err: e}
+		}
+	}
+	return results, err
+}
+
+// findFirst is for the calls that begin before the pool has compared the bootstrap addresses. A long-running service does
+// that in the background, but a command may exit right after its first lookup.
+func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Result, error) {
+	began := time.Now()
+	results, err := f.byPartition.find(ctx, p, keys)
+	hasResponse := slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy != "" })
+	if !hasResponse {
+		return results, err
+	}
+
+	f.awaitBootstrapChecks(ctx, time.Since(began))
+	f.hasChecked.Store(true)
+	if f.outdatedFailureOf(results) != nil {
+		return f.byPartition.find(ctx, p, keys) // the pool now prefers other brokers
+	}
+	return results, nil
+}
+
+// awaitBootstrapChecks gives the pool a moment to notice that the bootstrap addresses lead to different clusters, or that
+// a broker is cut off from the controllers. It waits only briefly, so that a dead address can't delay a result by much.
+func (f *Finder) awaitBootstrapChecks(ctx context.Context, lookupTook time.Duration) {
+	const (
+		minTimeToConnect = 100 * time.Millisecond
+		minTimeToCompare = time.Second
+	)
+
+	// The pool compares what the bootstrap addresses report, so it needs a response from each one. A working address should
+	// respond about as fast as the lookup did. So the slower the lookup was, the longer we wait for these responses.
+	wait := max(minTimeToCompare, lookupTook)
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline))
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	connecting, stopConnecting := context.WithTimeout(ctx, max(minTimeToConnect, lookupTook))
+	defer stopConnecting()
+
+	f.cluster.CheckBootstrap(connecting)
+	f.cluster.CheckBrokerLists(ctx) // waits only for the addresses that have responded
+}
+
+// mixedFailure returns an error if the bootstrap addresses lead to several clusters. If they have all moved to another
+// cluster, there is no error, because the pool stays with the cluster that the user had named.
+func (f *Finder) mixedFailure() *LookupError {
+	for _, problem := range f.cluster.AddressProblems() {
+		if problem.Kind == pool.MixedClusters && !problem.Moved {
+			e := failure(ReasonMixedClusters, problem.Error())
+			e.Happened, e.Do = "", "" // the problem has the cause and the advice
+			return e
+		}
+	}
+	return nil
+}
+
+// outdatedFailure returns an error if the broker at addr has outdated metadata, see [pool.Cluster.CutOff].
+func (f *Finder) outdatedFailure(addr string) *LookupError {
+	if !slices.Contains(f.cluster.CutOff(), addr) {
+		return nil
+	}
+	return failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+addr+", or has applied newer metadata")
+}
+
+// outdatedFailureOf returns an error if any of the coordinators comes from a broker with outdated metadata.
+func (f *Finder) outdatedFailureOf(results []Result) *LookupError {
+	for i := range results {
+		if e := f.outdatedFailure(results[i].AnsweredBy); e != nil && results[i].Err == nil {
+			return e
+		}
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package service
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+func TestAllOfAFindersFirstCallsFailIfTheAddressesLeadToTwoClusters(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		network := kafkatest.NewNetwork()
+		var bootstrap []string
+		for _, id := range []string{"first", "second"} {
+			layout := democluster.Layout{Brokers: 3, Alter: alterBrokers(func(m *kafkawire.MetadataResponse) { m.ClusterID = id })}
+			bootstrap = append(bootstrap, startLayout(t, network, layout)[0])
+		}
+		finder := serviceAt(t, network, bootstrap).finder
+
+		var calls sync.WaitGroup
+		for _, key := range democluster.Names(8) {
+			calls.Go(func() {
+				results, err := finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{key})
+				if assert.NoError(t, err) && assert.NotNil(t, results[0].Err) {
+					assert.Equal(t, ReasonMixedClusters, results[0].Err.Reason)
+					assert.Equal(t, key, results[0].Key)
+				}
+			})
+		}
+		calls.Wait()
+	})
+}
+
+// The last broker's offset stands still, because the controllers have lost their quorum. Its coordinators are right.
+func TestLookupSucceedsWithAWarningWhileTheMetadataStandsStill(t *testing.T) {
+	for name, choice := range addressChoices {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var lostAt atomic.Int64 // the highest offset so far
+				var isLost atomic.Bool
+				layout := democluster.Scene("staging")
+				layout.Alter = func(_ int32, resp kafkawire.Response) {
+					versions, isVersions := resp.(*kafkawire.APIVersionsResponse)
+					if isVersions && isLost.Load() {
+						versions.FinalizedFeaturesEpoch = lostAt.Load()
+					} else if isVersions {
+						lostAt.Store(versions.FinalizedFeaturesEpoch)
+					}
+				}
+				l := newLink(t, layout, time.Millisecond)
+				s := l.service(t, choice)
+				time.Sleep(time.Minute)
+				require.Empty(t, lookUpKey(t, s).GetWarning())
+
+				isLost.Store(true)
+				l.kill(1)
+				l.kill(3)
+				time.Sleep(30 * time.Second)
+				for range 60 {
+					resp := lookUpKey(t, s)
+					require.EqualValues(t, 2, resp.GetResult().GetCoordinator().GetNodeId())
+					require.Contains(t, resp.GetWarning(), "no broker that coordsvc can reach is applying metadata")
+					time.Sleep(time.Second)
+				}
+
+				isLost.Store(false)
+				time.Sleep(10 * time.Second)
+				require.Empty(t, lookUpKey(t, s).GetWarning())
+			})
+		})
+	}
+}
