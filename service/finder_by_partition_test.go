@@ -168,6 +168,7 @@ func TestLookupSendsEveryKeyToKafkaIfKeysHashToUnexpectedPartitions(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
+				p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)) // the made-up keys pass, so only the sample can notice the change
 				p.partition = partition
 				require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
 			})
