@@ -31,8 +31,7 @@ func (f *Finder) checkMadeUpKeys(t kafkawire.KeyType, topic []partitions.Partiti
 		return errors.Join(errors.New("the broker may have an authorizer, which would log the keys that it denies"), err)
 	}
 
-	// A call is waiting, so send all requests at once, even to a broker that takes only one key per request.
-	results, err := f.exchangeOnce(ctx, lease, t, f.splitFor(lease, keys), len(keys))
+	results, err := f.exchangeOnce(ctx, lease, t, f.splitFor(lease, keys))
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package service_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -138,15 +140,24 @@ func TestCheckOfMadeUpKeysOutlivesTheCallThatBeganIt(t *testing.T) {
 	})
 }
 
-// Old Kafka needs a request for each made-up key. If those took several round trips, the call would stop waiting for them
-// and send every key.
-func TestLookupSendsOnlyASampleOverASlowLinkToOldKafka(t *testing.T) {
-	const roundTrip = 300 * time.Millisecond
+// Old Kafka needs a request for each made-up key, and the pipeline window applies to those requests too.
+func TestMadeUpKeysStayWithinThePipelineWindow(t *testing.T) {
+	const roundTrip = 100 * time.Millisecond
+	const defaultWindow = 32
 	withPartitionedCluster(t, "2.4.1", func(p *partitionedCluster) {
-		p.onLookup(func(r *kafkatest.Request) {
+		var mu sync.Mutex
+		arrivals := map[int64]int{} // requests by their time of arrival
+		p.onMadeUp(func(r *kafkatest.Request) {
+			mu.Lock()
+			arrivals[r.Arrived.UnixNano()]++
+			mu.Unlock()
 			time.Sleep(time.Until(r.Arrived.Add(roundTrip)))
 			kafkatest.Default(r)
 		})
 		require.Equal(t, sampleSize, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
+
+		mu.Lock()
+		defer mu.Unlock()
+		require.Equal(t, defaultWindow, slices.Max(slices.Collect(maps.Values(arrivals))))
 	})
 }
