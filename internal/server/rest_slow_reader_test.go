@@ -81,3 +81,41 @@ func TestHTTP2ClientThatReadsSlowlyGetsItsResponse(t *testing.T) {
 		require.NoError(t, <-result)
 	})
 }
+
+func TestRefusalsHaveNoBodyWhileTooManyAreUnread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ca := kafkatest.NewAuthority(t, "ca")
+		s, port := serveRESTInMemory(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)
+		for s.inFlight.enter() == nil {
+			defer s.inFlight.leave()
+		}
+		client := port.client(t, &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}, true)
+		client.http.Transport.(*http.Transport).HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 1}
+		refusal := func() *http.Response {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, client.rest+"/v1/brokers", nil)
+			require.NoError(t, err)
+			response, err := client.http.Do(request)
+			require.NoError(t, err)
+			require.Equal(t, http.StatusTooManyRequests, response.StatusCode)
+			require.Equal(t, "1", response.Header.Get("Retry-After"))
+			return response
+		}
+
+		unread := make([]*http.Response, maxConcurrentStreams)
+		for i := range unread {
+			unread[i] = refusal() //nolint:bodyclose // closed below
+			require.Positive(t, unread[i].ContentLength)
+		}
+		oneMore := refusal()
+		oneMore.Body.Close()
+		require.Zero(t, oneMore.ContentLength)
+
+		for _, response := range unread {
+			response.Body.Close()
+		}
+		synctest.Wait()
+		later := refusal()
+		later.Body.Close()
+		require.Positive(t, later.ContentLength)
+	})
+}
