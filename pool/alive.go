@@ -145,6 +145,16 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	if cn == nil {
 		return nil
 	}
+
+	c.mu.Lock()
+	isOutdated := cn.isBelow(b.progress.floor)
+	c.mu.Unlock()
+	if isOutdated { // a load balancer has chosen a stale broker
+		cn.Close()
+		c.count.closed[closedReset].Add(1)
+		return nil
+	}
+
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
 		// The new connection works, but the old one may be about to deliver its response too. So wait briefly. If that
 		// response arrives, the caller cancels ctx.

@@ -22,6 +22,9 @@ const (
 
 var errBelowFloor = errors.New("the connection leads to a broker with outdated metadata")
 
+// isBelow reports whether the broker has reported an offset on this connection, and that offset is below floor.
+func (c *conn) isBelow(floor int64) bool { return c.offset > 0 && c.offset < floor }
+
 // connectFresh connects to b, and drops connections that are below the floor. It tries again at once only if b has no
 // other connection, because callers are then waiting.
 func (c *Cluster) connectFresh(b *broker) (*conn, error) {
@@ -51,7 +54,7 @@ func (c *Cluster) connectFresh(b *broker) (*conn, error) {
 // address is stale until its offset grows. That happens quickly if the cluster was merely recreated. The caller holds c.mu.
 func (c *Cluster) keepsNew(b *broker, cn *conn) bool {
 	p := &b.progress
-	if cn.offset <= 0 || cn.offset >= p.floor {
+	if !cn.isBelow(p.floor) {
 		p.refusedDials = 0
 		return true
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -164,5 +165,20 @@ func TestPoolUsesAnAliasOnlyAsASecondChoiceIfOneAdvertisedAddressWorks(t *testin
 		k.stall()
 		time.Sleep(staleWithin)
 		require.Equal(t, map[string]bool{"alias-" + k.stubs[0].Addr(): true, "alias-" + k.stubs[1].Addr(): true}, k.choices(t))
+	})
+}
+
+// A request that gets no response is repeated on a new connection, and here that one leads to the stale broker.
+func TestSilentConnectionIsNotReplacedByOneBelowTheFloor(t *testing.T) {
+	balancer := new(roundRobin)
+	balancer.dials.Store(1) // the first connection leads to broker 1
+	withKRaft(t, kraftOptions{adjust: []func(*Config){balancer.asOnlyWay, withoutDiscovery, oneConnection}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(time.Minute)
+		balancer.sticks.Store(true)
+		k.stubs[0].On(kafkawire.APIKeyAPIVersions, func(*kafkatest.Request) {})
+
+		time.Sleep(staleWithin)
+		require.Equal(t, []string{alias}, k.CutOff())
 	})
 }
