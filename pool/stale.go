@@ -33,7 +33,8 @@ type progress struct {
 	advances bool  // the offset has grown, so it isn't just a constant that a proxy has cached
 	stale    bool
 
-	refusedDials int // how many new connections in a row were below the floor
+	refusedDials int  // how many new connections in a row were below the floor
+	mayBeOld     bool // another address has gone below its floor since, so the cluster may have been recreated
 }
 
 // mayBeStale reports whether b is stale, or is a bootstrap address that could lead to a stale broker, as the address of a
@@ -180,7 +181,9 @@ func (c *Cluster) compareOffsets(offsets map[*broker]int64) {
 	}
 	if isStandstill(offsets) { // what the brokers that no longer respond had reached is then the only evidence
 		for _, b := range c.brokers {
-			target = max(target, b.progress.floor)
+			if !b.progress.mayBeOld {
+				target = max(target, b.progress.floor)
+			}
 		}
 	}
 
@@ -230,4 +233,5 @@ func (p *progress) note(latest, target int64) {
 		p.advances = true
 	}
 	p.offset = latest
+	p.mayBeOld = false
 }

@@ -75,6 +75,9 @@ func (c *Cluster) keepsNew(b *broker, cn *conn) bool {
 	if isStale && c.offsetsDue != endOfTime {
 		c.offsetsDue = c.clock.now().Add(tickWithin)
 	}
+	for _, other := range c.brokers {
+		other.progress.mayBeOld = true
+	}
 	*p = progress{offset: cn.offset, stale: isStale}
 	c.publishCutOff()
 	return true

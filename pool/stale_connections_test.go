@@ -182,3 +182,21 @@ func TestSilentConnectionIsNotReplacedByOneBelowTheFloor(t *testing.T) {
 		require.Equal(t, []string{alias}, k.CutOff())
 	})
 }
+
+// Without discovery, the pool keeps the address of a broker that only the old cluster had.
+func TestOffsetOfTheOldClusterDoesNotCountAfterTheClusterWasRecreated(t *testing.T) {
+	withKRaft(t, kraftOptions{adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(time.Minute)
+		recreatedAt := k.current()
+		k.report(func(_ int32, current int64) int64 { return 1 + current - recreatedAt })
+		k.stubs[0].Disconnect()
+		k.stubs[1].Disconnect()
+		k.stubs[2].Down()
+		time.Sleep(time.Minute)
+
+		lostAt := k.current() - recreatedAt
+		k.report(func(int32, int64) int64 { return 1 + lostAt })
+		k.requireNeverStale(t)
+		require.True(t, k.StandsStill())
+	})
+}
