@@ -78,3 +78,40 @@ func TestLookupSucceedsWithAWarningWhileTheMetadataStandsStill(t *testing.T) {
 		})
 	}
 }
+
+// The stale broker answers a lookup, and has caught up by the time that its response arrives.
+func TestResponseIsOutdatedIfItsBrokerWasStaleWhenItWasAsked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isStale atomic.Bool
+		isStale.Store(true)
+		arrive := make(chan struct{})
+		layout := democluster.Scene("staging")
+		layout.Alter = func(node int32, resp kafkawire.Response) {
+			if node != 3 || !isStale.Load() {
+				return
+			}
+			switch resp := resp.(type) {
+			case *kafkawire.APIVersionsResponse:
+				resp.FinalizedFeaturesEpoch = 1
+			case *kafkawire.FindCoordinatorResponse:
+				resp.Coordinators[0].NodeID = 3
+				isStale.Store(false)
+				<-arrive
+			}
+		}
+		l := newLink(t, layout, time.Millisecond)
+		s := l.service(t, addressChoices["no discovery"])
+		time.Sleep(time.Minute)
+		l.kill(1)
+		l.kill(2)
+		require.Equal(t, []string{brokerAddr(3)}, s.cluster.CutOff())
+
+		go func() {
+			defer close(arrive)
+			assert.Eventually(t, func() bool { return s.cluster.CutOff() == nil }, time.Minute, time.Millisecond)
+		}()
+		results, err := s.finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{groupOnBroker2})
+		require.NoError(t, err)
+		require.EqualValues(t, 2, results[0].Coordinator.NodeID)
+	})
+}
