@@ -15,7 +15,8 @@ import (
 // A bootstrap address may be a load balancer, which could lead to any broker in the list that it last returned. If the
 // other brokers stop listing even one of those brokers, the pool marks the address as cut off. The missing broker may
 // simply have stopped, so the pool keeps pinging the address for a newer list, until the mark is cleared or a dial fails
-// (see [Cluster.keepsWarm]). If the pool has no other address to compare with, see [Cluster.checkVisited].
+// (see [Cluster.keepsWarm]). If the pool has no other address to compare with, see stale_standstill.go and
+// [Cluster.checkVisited].
 
 // reconnectPause is the minimum time between two occasions on which [Cluster.setCutOff] closes a broker's connections.
 // Without it, a mark that comes and goes would cause a flood of logins.

@@ -22,8 +22,8 @@ const (
 
 // standstill is what the pool knows about whether the cluster's offset grows. [Cluster.mu] guards it, except for isNow.
 type standstill struct {
-	// hasTicked is set if the offset has grown in two rounds in a row. It doesn't with metadata.max.idle.interval.ms=0, or
-	// behind a proxy that caches ApiVersions, and a standstill then means nothing.
+	// hasTicked is set if the offset has grown in two rounds in a row. It rarely does with metadata.max.idle.interval.ms=0,
+	// or behind a proxy that caches ApiVersions, and a standstill then means nothing. The field is never cleared.
 	hasTicked bool
 	hasGrown  bool // an offset grew in the last round
 	search    retest
