@@ -236,3 +236,18 @@ func TestHangingDialsDoNotKeepThePoolFromTheOtherBrokers(t *testing.T) {
 		}
 	})
 }
+
+func TestDialsThatHangDoNotDelayTheFirstDialToABroker(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 150, kafkatest.StubConfig{Network: network})
+		for _, stub := range stubs[3:] {
+			network.SetSilent(stub.Addr(), true)
+		}
+		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), func(cfg *Config) { cfg.DialTimeout = 10 * time.Second })
+		c.Start()
+
+		time.Sleep(pingInterval)
+		require.Positive(t, stubs[1].Open())
+		require.Positive(t, stubs[2].Open())
+	})
+}

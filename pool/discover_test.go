@@ -547,6 +547,7 @@ func TestHugeBrokerListIsCappedAndDialedGradually(t *testing.T) {
 		synctest.Wait()
 		require.LessOrEqual(t, len(c.Brokers()), maxBrokers+1)
 		require.LessOrEqual(t, c.Stats().Dialing, maxBackgroundDials)
+		require.Never(t, func() bool { return c.Stats().Dialing > maxBackgroundDials+maxSlowDials+1 }, 10*time.Second, time.Second)
 	})
 }
 
