@@ -65,8 +65,9 @@ func (c *Cluster) startRoundIfDue(now instant) instant {
 // runRound marks the stale brokers, and schedules the next round.
 func (c *Cluster) runRound() {
 	offsets := c.readOffsets()
-	c.checkStandstill(offsets)
-	c.compareOffsets(offsets)
+	higher := c.searchHigherOffset(offsets)
+	c.noteStandstill(offsets)
+	c.compareOffsets(offsets, higher)
 	c.sweep() // rechecks the idle connections that were not part of the round
 
 	c.mu.Lock()
@@ -170,12 +171,12 @@ func (l *Lease) appliedOffset() (int64, error) {
 	return resp.FinalizedFeaturesEpoch, err
 }
 
-// compareOffsets decides which brokers are stale, from the offsets of one round.
-func (c *Cluster) compareOffsets(offsets map[*broker]int64) {
+// compareOffsets decides which brokers are stale, from the offsets of one round. A broker whose offset stands still is
+// stale if it is below target, or below what another broker had reached a round earlier.
+func (c *Cluster) compareOffsets(offsets map[*broker]int64, target int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	var target int64
 	for b, offset := range offsets {
 		target = max(target, b.progress.targetForOthers(offset))
 	}

@@ -96,6 +96,32 @@ func TestPoolLeavesAStaleBrokerIfOnlyOneAddressWorks(t *testing.T) {
 	}
 }
 
+// The load balancer leads to the stale broker too, and the pool has never seen an offset grow.
+func TestOnlyAdvertisedAddressIsStaleOnceALoadBalancerShowsAHigherOffset(t *testing.T) {
+	balancer := new(roundRobin)
+	balancer.sticks.Store(true)
+	reachesBroker3 := func(cfg *Config) {
+		direct, advertised := cfg.Dial, cfg.Bootstrap[2]
+		balancer.asOnlyWay(cfg)
+		balanced := cfg.Dial
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if addr == advertised {
+				return direct(ctx, network, addr)
+			}
+			return balanced(ctx, network, addr)
+		}
+	}
+	withKRaft(t, kraftOptions{adjust: []func(*Config){reachesBroker3}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(2*offsetsInterval + time.Second)
+		require.Empty(t, k.CutOff())
+
+		balancer.sticks.Store(false)
+		time.Sleep(offsetsInterval)
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+	})
+}
+
 func TestHealthyConnectionsThroughALoadBalancerStayOpenUntilTheyAreIdle(t *testing.T) {
 	balancer := new(roundRobin)
 	lagging := onBroker3(func(current int64) int64 { return current - 10 })

@@ -56,18 +56,22 @@ func isStandstill(offsets map[*broker]int64) bool {
 	return false
 }
 
-// checkStandstill searches for a higher offset if the offsets of a round stand still, and adds what it finds to them.
-func (c *Cluster) checkStandstill(offsets map[*broker]int64) {
-	if addresses := c.beginSearch(offsets); addresses != nil {
-		for i := range standstillDials {
-			b := addresses[i%len(addresses)]
-			if offset := c.offsetOfNewConnection(b); offset > offsets[b] {
-				offsets[b] = offset
-				break
-			}
+// searchHigherOffset opens new connections if the offsets of a round stand still. If one of them reports a higher offset,
+// searchHigherOffset adds it to the offsets and returns it. Otherwise it returns 0.
+func (c *Cluster) searchHigherOffset(offsets map[*broker]int64) int64 {
+	addresses := c.beginSearch(offsets)
+	for i := 0; i < standstillDials && addresses != nil; i++ {
+		b := addresses[i%len(addresses)]
+		if offset := c.offsetOfNewConnection(b); offset > offsets[b] {
+			offsets[b] = offset
+			return offset
 		}
 	}
+	return 0
+}
 
+// noteStandstill updates the result of [Cluster.StandsStill] from the offsets of a round.
+func (c *Cluster) noteStandstill(offsets map[*broker]int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := &c.standstill
@@ -93,8 +97,8 @@ func (c *Cluster) beginSearch(offsets map[*broker]int64) []*broker {
 	}
 
 	addresses := slices.Collect(maps.Keys(offsets))
-	brokers := slices.DeleteFunc(slices.Clone(addresses), func(b *broker) bool { return !b.discovered })
-	hasSecondOpinion := len(brokers) > 1
+	aliases := slices.DeleteFunc(slices.Clone(addresses), func(b *broker) bool { return b.discovered })
+	hasSecondOpinion := len(addresses)-len(aliases) > 1
 	if !isStandstill(offsets) || hasSecondOpinion || !s.search.isDue(now) {
 		return nil
 	}
@@ -103,6 +107,9 @@ func (c *Cluster) beginSearch(offsets map[*broker]int64) []*broker {
 		s.search.postpone(now, maxStandstillPause)
 	} else {
 		s.search.postpone(now, maxRetestPause)
+	}
+	if len(aliases) > 0 { // they are more likely to lead to another broker
+		return aliases
 	}
 	return addresses
 }
