@@ -52,7 +52,7 @@ func TestClusterHealthCheckWarnsIfItTreatsAQuorumObserverAsAController(t *testin
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				req := &coordsvcv1.IsWholeRequest{NodeIds: c.nodes, IgnoreBrokers: c.ignored, Strict: true}
+				req := &coordsvcv1.IsWholeRequest{NodeIds: c.nodes, IgnoreBrokers: c.ignored, Strict: new(true)}
 				resp, err := Call(t.Context(), serviceWithObservers(t), req, (*CoordinatorService).IsWhole)
 				require.NoError(t, err)
 

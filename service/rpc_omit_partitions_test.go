@@ -17,7 +17,7 @@ func TestOmitPartitionsOptionOnlyRemovesThePartitionList(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newLink(t, democluster.Scene(scene), time.Millisecond).service(t)
 			ask := func(omit bool) *coordsvcv1.OkToStopResponse {
-				req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: true, OmitPartitions: omit}
+				req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: new(true), OmitPartitions: omit}
 				resp, err := Call(t.Context(), s, req, (*CoordinatorService).OkToStop)
 				require.NoError(t, err, scene)
 				return resp

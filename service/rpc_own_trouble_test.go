@@ -45,8 +45,8 @@ func askEverything(t *testing.T, s *CoordinatorService, timeout time.Duration) (
 		limit = durationpb.New(timeout)
 	}
 	ctx := t.Context()
-	a.stop, a.errs[0] = Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: limit}, (*CoordinatorService).OkToStop)
-	a.whole, a.errs[1] = Call(ctx, s, &coordsvcv1.IsWholeRequest{Strict: true, Timeout: limit}, (*CoordinatorService).IsWhole)
+	a.stop, a.errs[0] = Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: new(true), Timeout: limit}, (*CoordinatorService).OkToStop)
+	a.whole, a.errs[1] = Call(ctx, s, &coordsvcv1.IsWholeRequest{Strict: new(true), Timeout: limit}, (*CoordinatorService).IsWhole)
 	a.explained, a.errs[2] = Call(ctx, s, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{groupOnBroker2}, Explain: true, Timeout: limit}, (*CoordinatorService).FindCoordinators)
 	a.partitions, a.errs[3] = Call(ctx, s, &coordsvcv1.ListPartitionsRequest{Timeout: limit}, (*CoordinatorService).ListPartitions)
 	return a
@@ -113,7 +113,7 @@ func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLink(t, democluster.Scene("staging"), 250*time.Millisecond)
 			l.loginTrips = tripsOfTLSAndSCRAM
-			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: durationpb.New(15 * time.Second)}
+			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: new(true), Timeout: durationpb.New(15 * time.Second)}
 			resp, err := Call(t.Context(), l.service(t), req, (*CoordinatorService).OkToStop)
 			require.NoError(t, err)
 			require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetSummary())

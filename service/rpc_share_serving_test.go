@@ -100,7 +100,7 @@ func TestListPartitionsSaysWhyItCouldNotCheckTheShareCoordinator(t *testing.T) {
 				s := distantService(t, layout)
 				for range calls {
 					began := time.Now()
-					resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: true}, (*CoordinatorService).OkToStop)
+					resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: new(true)}, (*CoordinatorService).OkToStop)
 					require.NoError(t, err)
 					require.Equal(t, c.verdict, resp.GetVerdict().String(), resp.GetMessage())
 					require.Equal(t, c.verdict == "UNKNOWN", resp.GetWaitingHelps())
@@ -132,7 +132,7 @@ func TestClusterHealthCheckReportsBothAStalledShareCoordinatorAndADeadBroker(t *
 		layout := democluster.Scene("crashed")
 		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
 
-		resp, err := Call(t.Context(), distantService(t, layout), &coordsvcv1.IsWholeRequest{Strict: true}, (*CoordinatorService).IsWhole)
+		resp, err := Call(t.Context(), distantService(t, layout), &coordsvcv1.IsWholeRequest{Strict: new(true)}, (*CoordinatorService).IsWhole)
 
 		require.NoError(t, err)
 		require.Contains(t, fmt.Sprint(resp.GetGaps()), "waiting for a commit")

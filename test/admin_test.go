@@ -69,13 +69,13 @@ func (o operator) reassign(topic string, replicas ...int32) {
 	require.NoError(o.t, cmp.Or(kerr.ErrorForCode(resp.ErrorCode), kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)))
 }
 
-// expect waits until ok-to-stop --strict returns the wanted verdict and reasons, such as "NOT_SAFE WRITES_FAIL".
+// expect waits until ok-to-stop returns the wanted verdict and reasons, such as "NOT_SAFE WRITES_FAIL".
 func (o operator) expect(want string, args ...string) *coordsvcv1.OkToStopResponse {
 	o.t.Helper()
 	var resp coordsvcv1.OkToStopResponse
 	var got string
 	o.await(func() bool {
-		o.read(&resp, append([]string{"ok-to-stop", "--strict"}, args...)...)
+		o.read(&resp, append([]string{"ok-to-stop"}, args...)...)
 		words := []string{resp.GetVerdict().String()}
 		for _, reason := range resp.GetReasons() {
 			words = append(words, reason.GetName())

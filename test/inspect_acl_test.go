@@ -87,10 +87,11 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE on CLUSTER")
 
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribeConfigs)
-	user.await(func() bool { resp = user.okToStop(2); return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE })
+	resp = user.expect("SAFE", "2", "--no-strict")
 	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can tell: coordsvc could not check topics that ACLs may hide `+
 		`\(grant coordsvc DESCRIBE on TOPIC \*\), whether the number of partitions of __consumer_offsets has changed \(grant coordsvc DESCRIBE on GROUP \*\), `+
-		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the controller quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
+		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the controller quorum \(grant coordsvc DESCRIBE on CLUSTER\)\. `+
+		`Broker 2 holds \d+ replicas that coordsvc can see\.$`, resp.GetMessage())
 	require.Len(t, resp.GetNotChecked(), 4)
 	user.expect("UNKNOWN TOPICS_NOT_SEEN QUORUM_NOT_SEEN", "2")
 
@@ -98,11 +99,16 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	admin.allow(kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLOperationDescribe)
 	user.await(func() bool { resp = user.okToStop(2); return counted(resp) > 0 })
 	require.EqualValues(t, 3, counted(resp))
-	require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), resp.GetMessage())
+	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetAdvice(), "add --ignore-partition-count")
 	for _, what := range resp.GetNotSeen() {
 		require.Regexp(t, "transactional ids|the number of partitions|whether the leaders serve", what)
 	}
 	require.NotEmpty(t, resp.GetNotSeen())
+	user.expect("SAFE", "2", "--ignore-partition-count")
+
+	admin.allow(kmsg.ACLResourceTypeGroup, "*", kmsg.ACLOperationDescribe)
+	admin.allow(kmsg.ACLResourceTypeTransactionalId, "*", kmsg.ACLOperationDescribe)
+	require.Empty(t, user.expect("SAFE", "2").GetNotChecked())
 }
 
 // aclDeniesOneTopic uses an ACL to hide one topic from coordsvc. The topic's only replica is on broker 2. Metadata omits
@@ -111,7 +117,7 @@ func aclDeniesOneTopic(t *testing.T, admin, user operator) {
 	admin.placeTopic("salaries", []int32{2})
 	admin.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLResourceTypeTopic, "salaries", kmsg.ACLOperationDescribe)
 	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetMessage(), "1 topic hidden by ACLs")
-	code, text := user.run("ok-to-stop", "2")
+	code, text := user.run("ok-to-stop", "2", "--no-strict")
 	require.Equal(t, 0, code, text)
 	require.Contains(t, text, "could not check 1 topic hidden by ACLs")
 	require.NotContains(t, text, "salaries")
@@ -132,8 +138,8 @@ func controllersStop(t *testing.T, o operator) {
 	o.cluster.Controller(8).Kill()
 	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries", "--timeout", "5s") // without a quorum, the command waits for its timeout
 	quick.expect("UNKNOWN QUORUM_SILENT", "2")
-	code, text = quick.run("ok-to-stop", "2")
-	require.Equal(t, 1, code, "ok-to-stop must fail without --strict too: %s", text)
+	code, text = quick.run("ok-to-stop", "2", "--no-strict")
+	require.Equal(t, 1, code, "ok-to-stop must fail with --no-strict too: %s", text)
 	require.NoError(t, o.cluster.Controller(8).Restart(t.Context()))
 	o.expect("SAFE", "2")
 }

@@ -75,7 +75,7 @@ func askOkToStop(t testing.TB, service *process, topics, calls int) {
 	var all errgroup.Group
 	for n := range calls {
 		all.Go(func() error {
-			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{int32(2 + n%2)}, Strict: true, Timeout: durationpb.New(30 * time.Second)}
+			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{int32(2 + n%2)}, Strict: new(true), Timeout: durationpb.New(30 * time.Second)}
 			resp, err := client.OkToStop(t.Context(), req)
 			if totals := resp.GetTopics().GetTotals(); err == nil && (len(totals) != 1 || int(totals[0].GetPartitions()) != topics*partitionsPerTopic) {
 				return fmt.Errorf("wrong verdict: %s", resp.GetMessage())

@@ -22,8 +22,7 @@ func (isWholeCmd) Help() string {
 	return `Examples:
 
     coordsvc is-whole
-    coordsvc is-whole 1 2 3 --strict --wait 10m \
-      --kafka-brokers kafka-1:9092,kafka-2:9092
+    coordsvc is-whole 1 2 3 --wait 10m
 
 A cluster is healthy if every broker that has replicas is up, all replicas are in sync, and all KRaft voters have caught up. Run it with --wait at the end of a rolling restart, to make sure that the last broker is back.
 
@@ -38,7 +37,7 @@ func (c *isWholeCmd) Run(inv *invocation) error {
 		return err
 	}
 	req := &coordsvcv1.IsWholeRequest{
-		Strict: c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum, IgnorePartitionCount: c.IgnorePartitionCount,
+		Strict: &c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum, IgnorePartitionCount: c.IgnorePartitionCount,
 	}
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err

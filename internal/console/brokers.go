@@ -144,7 +144,7 @@ func (s *brokersScreen) read(p *page) error {
 	}
 	err := p.fill(&s.req, "sort")
 	// Ask for all key types, because only then does ListPartitions report whether each broker is safe to stop.
-	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true
+	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, nil
 	return err
 }
 

@@ -151,7 +151,7 @@ func TestCommandShownInTheConsoleEscapesCommasAndLeadingDashesInFlagValues(t *te
 	api := okToStopAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, req}
 	page := httptest.NewRecorder()
 	console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/ok-to-stop", nil))
-	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
+	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `'--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
 
 func TestConsoleShowsAWarningIconIfAnACLIsMissingOrKeysCannotBeListed(t *testing.T) {

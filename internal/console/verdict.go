@@ -14,7 +14,6 @@ import (
 type verdictRequest interface {
 	GetNodeIds() []int32
 	GetHosts() []string
-	GetStrict() bool
 	GetIgnoreTopics() []string
 	GetIgnoreBrokers() []int32
 	GetIgnoreQuorum() bool
@@ -45,23 +44,12 @@ func exceptionFlags(req verdictRequest) (flags []string) {
 	return flags
 }
 
-// verdictFlags returns the CLI flags that correspond to the options of a request.
-func verdictFlags(req verdictRequest) []string {
-	if req.GetStrict() {
-		return append([]string{"--strict"}, exceptionFlags(req)...)
-	}
-	return exceptionFlags(req)
-}
-
 // verdictQuery returns an OkToStop or IsWhole request as query parameters for the REST API, without the timeout. For
 // OkToStop, the caller must add the racks.
 func (p *page) verdictQuery(req verdictRequest) url.Values {
 	params := p.query("nodeIds", req.GetNodeIds(), "ignoreBrokers", req.GetIgnoreBrokers())
 	params["hosts"] = req.GetHosts()
 	params["ignoreTopics"] = req.GetIgnoreTopics()
-	if req.GetStrict() {
-		params.Set("strict", "true")
-	}
 	if req.GetIgnoreQuorum() {
 		params.Set("ignoreQuorum", "true")
 	}

@@ -114,6 +114,7 @@ func (s *Stop) addResilientTopics() {
 	totals := &s.resilient[slices.Index(s.facts.Brokers, s.Brokers[0])]
 	s.Topics.Checked += totals.topics
 	s.Topics.CheckedPartitions += totals.partitions
+	s.replicas += totals.partitions
 	for place, relies := range totals.reliesOn {
 		if relies {
 			s.involved = s.involved.With(s.facts.Brokers[place])

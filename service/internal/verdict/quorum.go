@@ -223,7 +223,7 @@ func quorumNotSeen(s *Stop) *Reason {
 		r.effects = []string{why.Text}
 		return r
 	}
-	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or add --ignore-quorum to accept the risk."
+	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or accept the risk with --ignore-quorum or --no-strict."
 	return r
 }
 

@@ -63,11 +63,11 @@ func hasFixableCause(gap inspect.Gap) bool {
 }
 
 // resizeDoubts returns a [doubt] for each internal topic that coordsvc could not check for added partitions, if the cause
-// is a failed request or a missing ACL. A failed request makes the verdict Unknown. A missing ACL is only mentioned in the
-// message.
+// is a failed request or a missing ACL. Both make the verdict Unknown, but with --no-strict, a missing ACL is only
+// mentioned in the message.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), hasFixableCause) {
-		doubts = append(doubts, doubt{gap, gap.Cause.Failed})
+		doubts = append(doubts, doubt{gap, gap.Cause.Failed || s.Strict})
 	}
 	return doubts
 }

@@ -28,7 +28,9 @@ const maxHeadline = 120
 // Summary condenses the report into a headline with the cause, a list of effects, and one action.
 func (r *Report) Summary() Summary {
 	if r.Verdict == Safe {
-		return r.goodSummary()
+		s := r.goodSummary()
+		s.addEffects(r.safeStopNotes())
+		return s
 	}
 
 	lead := r.lead()
@@ -223,6 +225,8 @@ func (r *Report) nextStep(lead Reason) string {
 		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
+	case r.lastsOnlyUnchecked():
+		return joinSteps(lead.action, lasting[0].action)
 	// Waiting will solve the main problem, but not all the others. Give advice about the first problem that needs the
 	// operator's action.
 	case lead.WaitingHelps:

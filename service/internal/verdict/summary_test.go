@@ -78,11 +78,11 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 		}},
 		"a safe verdict keeps the cluster id and the caveat": {judge(broker2, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but coordsvc could not check everything.",
-			Effects:  []string{"coordsvc could not check the controller quorum (no API)."},
+			Effects:  []string{"coordsvc could not check the controller quorum (no API).", "Broker 2 holds 3 replicas."},
 		}},
 		"an ignored check is not reported as failed": {judge(broker2, withID, ignoreMuch), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but the --ignore flags limited this check.",
-			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count."},
+			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count.", "Broker 2 holds 3 replicas."},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })

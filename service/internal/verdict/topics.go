@@ -134,6 +134,9 @@ func (s *Stop) addUserTopics() {
 	for topic, list := range s.concernedTopics() {
 		if s.ignored[topic.Name] {
 			s.Ignored.Topics.add(topic.Name, s.maySee(topic.Name))
+			for _, at := range list {
+				s.countReplicas(new(topic.At(int(at.partition))))
+			}
 		} else {
 			s.addUserTopic(topic, list)
 		}
@@ -166,6 +169,7 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 		}
 
 		s.Topics.CheckedPartitions++
+		s.countReplicas(&partition)
 		p := placement{partition, topic.MinInSync, topic.Unclean, moves[partition.Index]}
 		effect := s.effectOn(&p)
 		s.notePartition(topic.Name, &p, effect)

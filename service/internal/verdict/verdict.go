@@ -29,6 +29,7 @@
 //	options.go     the Judge, and options such as --strict and --ignore-topic
 //	ignore.go      when an --ignore flag helps, and when it doesn't apply
 //	patterns.go    the patterns of ignored topics
+//	holdings.go    what a safe stop reports besides its cause
 //	advice.go      the advice for failing partitions
 //	warnings.go    what the operator should know, whatever the verdict is
 //	partitions.go  lists of internal partitions, and the number of groups and transactional ids in them
@@ -127,7 +128,8 @@ type Report struct {
 	Verdict Verdict
 	// Reasons is sorted with the worst reason first. It is empty if the verdict is Safe.
 	Reasons []Reason
-	// Message is one sentence with the verdict and its cause. Cause is only the part of Message that gives the cause.
+	// Message has the verdict and its cause in one sentence, followed by the notes of a safe stop. Cause is only the part
+	// of Message that gives the cause.
 	Message, Cause, Advice string
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
@@ -191,6 +193,9 @@ func (s *Stop) report(rules []rule) *Report {
 	r.markGapsInSummary()
 	r.Warnings = s.warnings(r.Verdict)
 	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
+	for _, note := range r.safeStopNotes() {
+		r.Message += " " + sentence(note)
+	}
 	return r
 }
 
@@ -211,6 +216,11 @@ func (r *Report) decide() {
 	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advise only on the problems that waiting won't fix
 		deciding = lasting
 	}
+	conclusion := "Waiting will not help."
+	if r.lastsOnlyUnchecked() {
+		deciding = slices.Concat(r.reasonsForMessage(), lasting)
+		conclusion = "Waiting alone will not be enough."
+	}
 
 	var steps []string
 	if !r.WaitingHelps || slices.ContainsFunc(deciding, func(reason Reason) bool { return reason.outageFirst }) {
@@ -221,11 +231,18 @@ func (r *Report) decide() {
 	}
 
 	if !r.WaitingHelps {
-		steps = append(steps, "Waiting will not help.")
+		steps = append(steps, conclusion)
 	} else if r.down != nil {
 		steps = append(steps, r.goOnWithout(english.Brokers(r.ignorable)))
 	}
 	r.Advice = joinSteps(steps...)
+}
+
+// lastsOnlyUnchecked reports whether Kafka has faults that may pass, while coordsvc also lacks a fact that waiting won't
+// bring, as with a missing ACL. The advice about that fact must not displace the advice about the faults.
+func (r *Report) lastsOnlyUnchecked() bool {
+	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
+	return lasting != nil && !slices.ContainsFunc(lasting, Reason.IsKnown) && slices.ContainsFunc(r.Reasons, Reason.IsKnown)
 }
 
 // reasonsForMessage picks the reasons to mention in the report's message. A fault in Kafka matters more to

@@ -133,6 +133,9 @@ func checkReports(t *testing.T, cases map[string]reportCase) {
 			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
 			require.Equal(t, c.verdict, c.got.Verdict)
 			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
+			for _, note := range c.got.safeStopNotes() { // holdings_test.go checks their words
+				c.message += " " + sentence(note)
+			}
 			require.Equal(t, c.message, c.got.Message)
 			if c.verdict != Safe && !c.waitingHelps {
 				c.advice += " Waiting will not help."

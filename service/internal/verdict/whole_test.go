@@ -64,12 +64,15 @@ func TestIsWholeSaysIfACLsKeptItFromCheckingZooKeeper(t *testing.T) {
 		got  *Report
 		want string
 	}{
-		"only an internal topic":        {isWhole(zooKeeper, minInSync(0), internalDenied, strict), caveat},
-		"only a user topic":             {isWhole(zooKeeper, minInSync(0), noTopic, userDenied), caveat},
-		"an internal topic is readable": {isWhole(zooKeeper, userDenied), healthy},
-		"a user topic is readable":      {isWhole(zooKeeper, minInSync(0), internalDenied, topic("a", "12", "12", 1)), healthy},
-		"there are no topics yet":       {isWhole(zooKeeper, minInSync(0), noTopic), healthy},
-		"KRaft":                         {isWhole(minInSync(0), internalDenied), healthy},
+		"only an internal topic":          {isWhole(zooKeeper, minInSync(0), internalDenied), caveat},
+		"strict":                          {isWhole(zooKeeper, minInSync(0), internalDenied, strict), "is healthy, because it could not check whether ZooKeeper is up"},
+		"strict, but a topic is readable": {isWhole(zooKeeper, userDenied, strict), healthy},
+		"strict, but ignored":             {isWhole(zooKeeper, minInSync(0), internalDenied, strict, func(c *cluster) { c.options.IgnoreQuorum = true }), caveat},
+		"only a user topic":               {isWhole(zooKeeper, minInSync(0), noTopic, userDenied), caveat},
+		"an internal topic is readable":   {isWhole(zooKeeper, userDenied), healthy},
+		"a user topic is readable":        {isWhole(zooKeeper, minInSync(0), internalDenied, topic("a", "12", "12", 1)), healthy},
+		"there are no topics yet":         {isWhole(zooKeeper, minInSync(0), noTopic), healthy},
+		"KRaft":                           {isWhole(minInSync(0), internalDenied), healthy},
 	} {
 		require.Contains(t, c.got.Message, c.want, name)
 	}
