@@ -1,6 +1,11 @@
 package partitions
 
-import "github.com/coordsvc/coordsvc/internal/text/english"
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
 
 // Messages link to the manual on the web, because most users don't have a clone of the repository.
 const (
@@ -12,7 +17,23 @@ const (
 	ResizePage = repairs + "#partitions-were-added-to-an-internal-topic"
 	// OneReplicaAdvice links to the instructions for adding replicas to an internal topic that has only one.
 	OneReplicaAdvice = "To add replicas, see " + repairs + "#add-replicas-to-an-internal-topic."
+	// ElectionAdvice follows the advice to wait for a leader, if [Partition.MayNeedUncleanElection] is true.
+	ElectionAdvice = "If a partition still has no leader after a minute, waiting won't help, and it needs an unclean election, which can lose data. " +
+		"See " + repairs + "#elect-a-leader-while-all-brokers-are-up."
 )
+
+// AllUp reports whether all the given brokers are up, as far as the call knows.
+func (e *Evidence) AllUp(nodes []int32) bool {
+	return !slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).State != BrokerUp })
+}
+
+// MayNeedUncleanElection reports whether the partition has no leader and an empty ISR, although all its replicas are online
+// and the controller quorum hears their brokers. No broker with a better copy is then about to return. This happens if
+// Kafka's eligible leader replicas (ELR) are all on brokers that a reassignment has removed from the partition.
+func (p *Partition) MayNeedUncleanElection(e *Evidence) bool {
+	hasNoCandidate := p.Leader == kafkawire.NoNode && !p.Hidden && len(p.InSync) == 0
+	return hasNoCandidate && len(p.Offline) == 0 && !e.Frozen && e.AllUp(p.Replicas) && e.HearsAll(p.Replicas)
+}
 
 // SeveralBrokers reports whether a cluster has more than one broker. Besides the running brokers, it counts stopped
 // brokers that have a replica of one of the given partitions.

@@ -21,6 +21,8 @@ type damage struct {
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
+	// unelected reports that a partition has no leader although all its replicas are online.
+	unelected bool
 }
 
 // failures counts the partitions that Metadata shows as failing. Each partition counts in one of these tallies:
@@ -129,6 +131,7 @@ func (s *Stop) noteDamage(topic string, p *placement) {
 		t = &s.damage.lagging
 	}
 	s.addTo(t, topic)
+	s.damage.unelected = s.damage.unelected || p.MayNeedUncleanElection(s.facts.Evidence)
 	if t == &f.onlyReplica {
 		t.awaited = union(t.awaited, p.Replicas)
 	} else {
