@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -167,6 +168,157 @@ func TestInvalidOrThrottledResponseDoesNotMarkTheBrokerUnresponsive(t *testing.T
 				if name == "invalid probe" {
 					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but coordsvc could not check any further: kafkawire: cannot decode")
 				}
+			})
+		})
+	}
+}
+
+// showBrokerOneAsLeader changes Metadata as AutoMQ's zone routing does. FindCoordinator still names the real leaders.
+func showBrokerOneAsLeader(_ int32, resp kafkawire.Response) {
+	m, ok := resp.(*kafkawire.MetadataResponse)
+	if !ok {
+		return
+	}
+	m.Topics = slices.Clone(m.Topics)
+	for i := range m.Topics {
+		list := slices.Clone(m.Topics[i].Partitions)
+		for n := range list {
+			list[n] = kafkawire.MetadataPartition{Partition: list[n].Partition, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}
+		}
+		m.Topics[i].Partitions = list
+	}
+}
+
+func TestListKeysFindsAllKeysIfMetadataShowsTheWrongLeaders(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		layout := democluster.Layout{Brokers: 3, Groups: democluster.Names(30), TransactionalIDs: democluster.Names(30)}
+		kafka := serviceOfLayout(t, layout)
+		layout.Alter = showBrokerOneAsLeader
+		zoned := serviceOfLayout(t, layout)
+
+		for _, req := range []*coordsvcv1.ListKeysRequest{
+			{},
+			{KeyType: coordsvcv1.KeyType_TRANSACTION},
+			{NodeIds: []int32{2}},
+			{Partitions: []int32{43}}, // the partition of billing-daily, on broker 2
+			{NodeIds: []int32{2}, Partitions: []int32{43}},
+		} {
+			want, err := kafka.ListKeys(t.Context(), req)
+			require.NoError(t, err)
+			require.NotEmpty(t, want.GetKeys(), req)
+
+			got, err := zoned.ListKeys(t.Context(), req)
+			require.NoError(t, err)
+			require.Equal(t, fmt.Sprint(want.GetKeys()), fmt.Sprint(got.GetKeys()), req)
+			require.False(t, got.GetIncomplete(), req)
+		}
+	})
+}
+
+func TestKeysAreNotCountedIfMetadataShowsTheWrongLeaders(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(30), Alter: showBrokerOneAsLeader})
+
+		resp, err := s.ListPartitions(t.Context(), new(coordsvcv1.ListPartitionsRequest))
+
+		require.NoError(t, err)
+		require.True(t, resp.GetPartitions()[43].GetKeysNotCounted())
+		require.Contains(t, strings.Join(resp.GetNotSeen(), "\n"), "that broker names another coordinator")
+	})
+}
+
+func TestListKeysDoesNotAskAKafkaBrokerThatLeadsNoPartition(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		lagging := map[int32][]int32{}
+		for index := range int32(50) {
+			lagging[index] = []int32{3}
+		}
+		s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(30), Lagging: lagging, Alter: func(node int32, resp kafkawire.Response) {
+			if _, isList := resp.(*kafkawire.ListGroupsResponse); isList && node == 3 {
+				t.Error("broker 3 was asked for its groups")
+			}
+		}})
+
+		resp, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
+
+		require.NoError(t, err)
+		require.Len(t, resp.GetKeys(), 30)
+		require.False(t, resp.GetIncomplete())
+	})
+}
+
+func TestEmptyTransactionListOfALargeRedpandaClusterIsIncomplete(t *testing.T) {
+	for name, c := range map[string]struct {
+		clusterID  string
+		brokers    int32
+		keyType    coordsvcv1.KeyType
+		ids        []string
+		incomplete bool
+	}{
+		"four brokers":           {"redpanda.1", 4, coordsvcv1.KeyType_TRANSACTION, nil, true},
+		"only one lists an id":   {"redpanda.1", 4, coordsvcv1.KeyType_TRANSACTION, democluster.Names(1), true},
+		"every broker lists ids": {"redpanda.1", 4, coordsvcv1.KeyType_TRANSACTION, democluster.Names(100), false},
+		"three brokers":          {"redpanda.1", 3, coordsvcv1.KeyType_TRANSACTION, nil, false},
+		"groups":                 {"redpanda.1", 4, coordsvcv1.KeyType_GROUP, nil, false},
+		"Kafka":                  {"kafka", 4, coordsvcv1.KeyType_TRANSACTION, nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := serviceOfLayout(t, democluster.Layout{Brokers: c.brokers, TransactionalIDs: c.ids, Alter: func(_ int32, resp kafkawire.Response) {
+					if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+						m.ClusterID = c.clusterID
+					}
+				}})
+
+				resp, err := s.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{KeyType: c.keyType})
+
+				require.NoError(t, err)
+				require.Len(t, resp.GetKeys(), len(c.ids))
+				require.Equal(t, c.incomplete, resp.GetIncomplete())
+				require.Equal(t, c.incomplete, strings.Contains(resp.String(), "Redpanda may omit transactional ids"))
+			})
+		})
+	}
+}
+
+func TestMissingTopicProvesThatThereAreNoTransactionsOnlyOnKafka(t *testing.T) {
+	initProducerID := kafkawire.APIVersionRange{Key: 22}
+	listTransactions := kafkawire.APIVersionRange{Key: kafkawire.APIKeyListTransactions}
+	findCoordinator := func(highest kafkawire.Version) kafkawire.APIVersionRange {
+		return kafkawire.APIVersionRange{Key: kafkawire.APIKeyFindCoordinator, Max: highest}
+	}
+	for name, c := range map[string]struct {
+		apis       []kafkawire.APIVersionRange
+		cannotTell bool
+	}{
+		"Tansu":           {[]kafkawire.APIVersionRange{findCoordinator(4), initProducerID}, true},
+		"Kafka 3.0":       {[]kafkawire.APIVersionRange{findCoordinator(4), initProducerID, listTransactions}, false},
+		"Kafka 2.8":       {[]kafkawire.APIVersionRange{findCoordinator(3), initProducerID}, false},
+		"no transactions": {[]kafkawire.APIVersionRange{findCoordinator(4)}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
+					withoutAPIs(resp, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListTransactions, kafkawire.APIKeyDescribeTransactions)
+					if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+						offered.APIs = append(offered.APIs, c.apis...)
+					}
+				}})
+
+				keys, err := s.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{KeyType: coordsvcv1.KeyType_TRANSACTION})
+				require.Equal(t, c.cannotTell, keys.GetIncomplete())
+				require.Equal(t, !c.cannotTell, strings.Contains(fmt.Sprint(err), "has no transactional ids"), err)
+
+				explained := explainAll(t, s, coordsvcv1.KeyType_TRANSACTION, "payer")[0]
+				require.Equal(t, c.cannotTell, strings.Contains(explained.GetMessage(), "cannot tell"), explained)
+				require.NotContains(t, explained.String(), "ACL")
+
+				_, err = s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
+				require.ErrorContains(t, err, "has no groups")
+
+				verdict, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
+				require.NoError(t, err)
+				require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, verdict.GetVerdict(), verdict)
 			})
 		})
 	}

@@ -61,10 +61,12 @@ func findingIndex(name string) int {
 }
 
 // findingOf returns the finding to show for a result. It replaces SERVING with a more specific finding if the key doesn't
-// exist, or has a problem or a warning.
+// exist, or has a problem or a warning. It replaces TOPIC_MISSING if coordsvc could not rule out that the key exists.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {
+	case name == "TOPIC_MISSING" && len(r.GetExplanation().GetGaps()) > 0: // the key may have a coordinator anyway
+		name = notChecked
 	case name != serving:
 	case d != nil && !d.GetExists():
 		name = doesNotExist

@@ -79,6 +79,8 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders? Explain orders"}},
 		{"explain?key=k", results(rebalancing), []string{"but needs attention It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
 		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Could not check: its members Why Denied. kafka-acls.sh User:team Copy"}},
+		{"explain?key=k", results(`"finding":"TOPIC_MISSING",` + gap), []string{"coordsvc could not check k"}},
+		{"explain?key=k", results(`"finding":"TOPIC_MISSING"`), []string{"k has no coordinator yet"}},
 		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "may be wrong. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},

@@ -48,6 +48,10 @@ func (i *Inspector) whyNoOffsetsTopic(ctx context.Context, view *View) *Explanat
 // explainMissing finds out why an internal topic does not exist.
 func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic) Explanation {
 	e := Explanation{Finding: TopicMissing, Topic: topic, Brokers: len(view.Brokers)}
+	if topic.MayBeStoredElsewhere {
+		e.DescriptionNotSeen = new(topic.keysGap("of the cluster", Cause{Text: "the brokers don't support ListTransactions"}))
+		return e
+	}
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}

@@ -36,9 +36,13 @@ type Count struct {
 
 // Covers reports whether all keys of a partition were counted.
 func (c *Count) Covers(p *partitions.Partition) bool {
-	hidesKeys := func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, p.Leader) }
 	leaderWasAsked := p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.Contains(c.moved, p.Index)
-	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
+	return leaderWasAsked && !c.lacksKeysOf(p.Leader)
+}
+
+// lacksKeysOf reports whether a [Gap] says that some of the broker's keys were not counted.
+func (c *Count) lacksKeysOf(node int32) bool {
+	return slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, node) })
 }
 
 // discardMoved marks the partitions that now have another leader as not counted, because the old leader may already have
@@ -101,6 +105,10 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
 	for _, of := range all {
+		if indexes := topic.disowned(of); indexes != nil && !c.lacksKeysOf(of.Node) {
+			why := Cause{Text: "Metadata shows broker " + decimal(of.Node) + " as the leader, but that broker names another coordinator"}
+			c.Gaps = append(c.Gaps, topic.keysGap("in "+topic.Names(indexes), why, of.Node))
+		}
 		if of.Incomplete == (Cause{}) {
 			continue
 		}

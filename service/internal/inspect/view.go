@@ -60,6 +60,8 @@ type Topic struct {
 	KeyType kafkawire.KeyType
 	Name    string
 	State   TopicState
+	// MayBeStoredElsewhere reports that keys of this type may exist even if the topic is Missing.
+	MayBeStoredElsewhere bool
 	// Partitions are sorted by index. They are empty unless the topic is Present.
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
@@ -148,7 +150,19 @@ func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType)
 		return nil, err
 	}
 	view := newView(m, types)
+	for _, t := range view.topics() {
+		t.MayBeStoredElsewhere = t.KeyType == kafkawire.KeyTypeTransaction && hidesTransactions(lease)
+	}
 	return view, view.checkAuthorizer(ctx, lease)
+}
+
+// hidesTransactions reports whether the server supports transactions but can't list them, although it is too new for that
+// to be normal: Kafka added ListTransactions together with FindCoordinator v4. Such a server may not be Kafka, and may
+// store transactions without a topic.
+func hidesTransactions(lease *pool.Lease) bool {
+	const initProducerID kafkawire.APIKey = 22
+	isNew := speaks(lease, kafkawire.APIKeyFindCoordinator, kafkawire.FirstBatched)
+	return isNew && lease.Offers(initProducerID) && !lease.Offers(kafkawire.APIKeyListTransactions)
 }
 
 // Partitions returns the partitions of a key type's internal topic, such as __consumer_offsets for groups. It returns nil
