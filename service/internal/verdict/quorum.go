@@ -23,6 +23,27 @@ func (s *Stop) stopsVoter() bool {
 	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
 }
 
+// ReliesOnVoters reports whether a Safe verdict would be wrong if a dedicated controller had just stopped. That is the case
+// if a voter is to stop, or if the caller of is-whole has named a voter that is not a running broker.
+func (s *Stop) ReliesOnVoters() bool {
+	namesVoter := slices.ContainsFunc(s.facts.Quorum.Voters, partitions.NodesOf(s.expected).Without(s.facts.Brokers).Has)
+	return s.stopsVoter() || namesVoter && !s.IgnoreQuorum
+}
+
+// votersNotConfirmed returns a reason if the call ended before it could tell whether the other voters are still running.
+func votersNotConfirmed(s *Stop) *Reason {
+	nodes := s.remaining(s.facts.UnconfirmedVoters)
+	if nodes == nil || !s.ReliesOnVoters() {
+		return nil
+	}
+
+	names := english.Nodes(nodes, nodes)
+	fact := "whether " + names + english.Form(len(nodes), " is", " are") + " still running"
+	r := notChecked(fact, "the check ended before the quorum leader reported a new fetch from "+names, "Try again with a longer --timeout.")
+	r.Brokers = nodes
+	return r
+}
+
 // BreaksQuorum reports whether a voter is among the stopping nodes, and the up-to-date voters that remain would not be a
 // majority.
 func (s *Stop) BreaksQuorum() bool {
