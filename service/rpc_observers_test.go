@@ -38,27 +38,27 @@ func serviceWithObservers(t *testing.T) *CoordinatorService {
 	return newLink(t, layout, time.Millisecond).service(t)
 }
 
-func TestClusterHealthCheckWarnsIfItTreatsAQuorumObserverAsAController(t *testing.T) {
+func TestIsWholeCannotTellWhetherANamedObserverIsANewBroker(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, ignored []int32
-		whole, warns   bool
+		reasons        []string
 	}{
-		"an observer":                  {nodes: []int32{1, 4}, whole: true, warns: true},
-		"an observer and a dead node":  {nodes: []int32{4, 6}, warns: true},
-		"an ignored observer":          {nodes: []int32{4}, ignored: []int32{4}, whole: true},
-		"no node":                      {whole: true},
-		"brokers and voters":           {nodes: []int32{1, 2, 3, 7, 8, 9}, whole: true},
-		"a broker that has registered": {nodes: []int32{5}},
+		"an observer":                  {nodes: []int32{1, 4}, reasons: []string{"NODE_NOT_IDENTIFIED"}},
+		"an observer and a dead node":  {nodes: []int32{4, 6}, reasons: []string{"NODE_NOT_IDENTIFIED", "BROKER_DOWN"}},
+		"an ignored observer":          {nodes: []int32{4}, ignored: []int32{4}},
+		"no node":                      {}, // as in the startup probe
+		"brokers and voters":           {nodes: []int32{1, 2, 3, 7, 8, 9}},
+		"a broker that has registered": {nodes: []int32{5}, reasons: []string{"BROKER_DOWN"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				req := &coordsvcv1.IsWholeRequest{NodeIds: c.nodes, IgnoreBrokers: c.ignored, Strict: new(true)}
+				req := &coordsvcv1.IsWholeRequest{NodeIds: c.nodes, IgnoreBrokers: c.ignored}
 				resp, err := Call(t.Context(), serviceWithObservers(t), req, (*CoordinatorService).IsWhole)
 				require.NoError(t, err)
 
-				warnings := strings.Join(resp.GetWarnings(), "\n")
-				require.Equal(t, c.whole, resp.GetWhole(), resp.GetMessage())
-				require.Equal(t, c.warns, strings.Contains(warnings, assumedController), warnings)
+				require.Equal(t, c.reasons, namesOfReasons(resp.GetReasons()), resp.GetMessage())
+				require.Equal(t, c.reasons == nil, resp.GetWhole())
+				require.Equal(t, c.reasons != nil, resp.GetWaitingHelps())
 			})
 		})
 	}

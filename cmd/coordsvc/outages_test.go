@@ -108,7 +108,7 @@ var outages = []outage{
 		{"ok-to-stop 2", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage},
 	}},
 	{"a controller has no vote", "observer", []outageAnswer{
-		{"is-whole 8", "whole=true waitingHelps=false", exitOK},
+		{"is-whole 8", "whole=false waitingHelps=true NODE_NOT_IDENTIFIED", exitFailed},
 	}},
 	{"a voter has a new disk", "new-disk", []outageAnswer{
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed},

@@ -54,20 +54,21 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.brokersInState(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns that coordsvc may have mistaken a new broker for a controller. Until a broker has registered,
-// it looks like a non-voting controller: both fetch the quorum's metadata log, and neither is listed as a broker. The
-// warning covers only nodes that the caller has named.
+// mayBeNewBrokers returns the nodes that are either new brokers or non-voting controllers. Until a broker has registered,
+// the two look the same: both fetch the quorum's metadata log, and neither is listed as a broker.
+func (s *Stop) mayBeNewBrokers(nodes []int32) partitions.Nodes {
+	return partitions.NodesOf(s.facts.Controllers()).Where(s.facts.OnlyObserves).Where(partitions.NodesOf(nodes).Has)
+}
+
+// assumedControllers warns that coordsvc may have mistaken a stopping broker for a controller.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
-	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
-	if verdict == Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
-		named = partitions.NodesOf(named, s.Controllers)
+	if verdict != Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
+		return nil
 	}
 
-	for _, node := range named.Where(s.facts.OnlyObserves) {
-		if slices.Contains(s.facts.Controllers(), node) {
-			list = append(list, fmt.Sprintf("coordsvc took node %d for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. "+
-				"If it is a new broker, it isn't serving yet, so wait until coordsvc brokers lists it.", node))
-		}
+	for _, node := range s.mayBeNewBrokers(s.Controllers) {
+		list = append(list, fmt.Sprintf("coordsvc took node %d for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. "+
+			"If it is a new broker, it isn't serving yet, so wait until coordsvc brokers lists it.", node))
 	}
 	return list
 }
