@@ -123,6 +123,7 @@ func TestOkToStopDoesNotSaySafeIfRereadingTheISRsTimesOut(t *testing.T) {
 		for secondRead, isGood := range map[time.Duration]bool{10 * time.Millisecond: true, deadline / 2: false} {
 			synctest.Test(t, func(t *testing.T) {
 				c := newChangingCluster(t, threeBrokers, time.Millisecond)
+				c.makeBrokersVote()
 				requireWhole(t, c.service)
 				time.Sleep(deadline) // so that the next call shares nothing with this one
 
