@@ -25,6 +25,8 @@ type Options struct {
 	IAM bool
 	// ByRack reports that the caller selected the nodes by their rack.
 	ByRack bool
+	// ByHost reports that the caller named a whole machine, which is a host without a port.
+	ByHost bool
 	// MaySee reports whether the caller may see the name of a user topic. Nil allows all names.
 	MaySee func(topic string) bool
 }

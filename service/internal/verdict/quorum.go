@@ -24,10 +24,10 @@ func (s *Stop) stopsVoter() bool {
 }
 
 // ReliesOnVoters reports whether a Safe verdict would be wrong if a dedicated controller had just stopped. That is the case
-// if a voter is to stop, or if the caller of is-whole has named a voter that is not a running broker.
+// if a voter will or may stop, or if the caller of is-whole has named a voter that is not a running broker.
 func (s *Stop) ReliesOnVoters() bool {
 	namesVoter := slices.ContainsFunc(s.facts.Quorum.Voters, partitions.NodesOf(s.expected).Without(s.facts.Brokers).Has)
-	return s.stopsVoter() || namesVoter && !s.IgnoreQuorum
+	return s.stopsVoter() || s.unplacedVoters() != nil || namesVoter && !s.IgnoreQuorum
 }
 
 // votersNotConfirmed returns a reason if the call ended before it could tell whether the other voters are still running.
@@ -184,22 +184,46 @@ func votersLagging(s *Stop) *Reason {
 	return r
 }
 
-// rackMayHaveVoter returns a reason if stopping a rack could break the controller quorum. That is possible if some voters
-// are already down or lagging, and the quorum needs all of the remaining voters. Kafka doesn't report racks for
-// controllers, so coordsvc can't rule out that one of the remaining voters is in the rack.
-func rackMayHaveVoter(s *Stop) *Reason {
-	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
-	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })
-	unnamed := filter(current, func(node int32) bool { return !s.facts.IsBroker(node) })
-	mayHaveVoter := s.ByRack && s.Controllers == nil && unnamed != nil
-	atLimit := lagging != nil && len(current) == len(voters)/2+1
-	if s.IgnoreQuorum || !mayHaveVoter || !atLimit {
+// unplacedVoters returns the up-to-date dedicated controllers that may go down with a named rack or host. Kafka doesn't
+// report racks for controllers, and a controller may advertise another host name than a broker on the same machine. If the
+// caller has named a controller too, coordsvc assumes that it has named all that will stop.
+func (s *Stop) unplacedVoters() []int32 {
+	if s.IgnoreQuorum || s.Controllers != nil || !s.ByRack && !s.ByHost {
 		return nil
 	}
-	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(unnamed) + " is in the rack that you named, taking that rack down would break the quorum"
+	return filter(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.LaggingVoters()), func(node int32) bool { return !s.facts.IsBroker(node) })
+}
+
+// mayStopNeededVoter reports whether the quorum needs a voter that may be in a named rack or on a named host. If a healthy
+// quorum merely loses its spare voters to the stop, those are taken to be all the voters in that place.
+func (s *Stop) mayStopNeededVoter() bool {
+	needsAll := s.votersLeft() == len(s.facts.Quorum.Voters)/2+1
+	return s.unplacedVoters() != nil && needsAll && (s.LaggingVoters() != nil || !s.stopsVoter())
+}
+
+// rackMayHaveVoter returns a reason if stopping a rack could break the controller quorum.
+func rackMayHaveVoter(s *Stop) *Reason {
+	if !s.ByRack || !s.mayStopNeededVoter() {
+		return nil
+	}
+	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(s.unplacedVoters()) + " is in the rack that you named, taking that rack down would break the quorum"
+	return s.askForIDs(message, "a controller may be in this rack", "If you know which nodes are in the rack, pass their ids instead of --rack.")
+}
+
+// hostMayHaveVoter returns a reason if stopping a host could break the controller quorum.
+func hostMayHaveVoter(s *Stop) *Reason {
+	if !s.ByHost || !s.mayStopNeededVoter() {
+		return nil
+	}
+	message := "if controller " + english.Or(s.unplacedVoters()) + " runs on the host that you named, under another name, taking that host down would break the quorum"
+	return s.askForIDs(message, "a controller may run on this host", "If you know which nodes will stop, pass their ids instead of the host.")
+}
+
+// askForIDs returns a reason whose advice is to name the nodes by their ids, or to wait for the lagging voters if there are
+// any.
+func (s *Stop) askForIDs(message, cause, byID string) *Reason {
 	if s.awaitedVoters() == nil {
-		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
+		return &Reason{Message: message, Advice: byID, cause: cause}
 	}
 	r := s.waitForVoters(message)
 	r.Advice += " " + byID

@@ -60,7 +60,21 @@ func TestStoppingARackWaitsIfOneMoreMissingControllerWouldBreakTheQuorum(t *test
 		"the missing voter is ignored": {judge(broker2, byRack, voters("148", "4"), ignoreBroker4), Wait, "RACK_MAY_HAVE_VOTER", false},
 		"one voter to spare":           {judge(broker2, byRack, voters("16789", "9")), Safe, "", false},
 		"the other voters have racks":  {judge(broker2, byRack, voters("139", "9")), Safe, "", false},
+		"the only voter":               {judge(broker2, byRack, voters("9", "")), Wait, "RACK_MAY_HAVE_VOTER", false},
 		"the quorum is ignored":        {judge(broker2, byRack, voters("189", "9"), withIgnoreQuorum), Safe, "", false},
+	})
+}
+
+func TestStoppingAHostWaitsIfANeededControllerMayRunOnIt(t *testing.T) {
+	byHost := func(c *cluster) { c.options.ByHost = true }
+
+	checkDecisions(t, map[string]decisionCase{
+		"no voter to spare":            {judge(broker2, byHost, voters("789", "9")), Wait, "HOST_MAY_HAVE_VOTER", true},
+		"the only voter":               {judge(broker2, byHost, voters("9", "")), Wait, "HOST_MAY_HAVE_VOTER", false},
+		"one voter to spare":           {judge(broker2, byHost, voters("789", "")), Safe, "", false},
+		"the broker is the spare":      {judge(broker2, byHost, voters("289", "")), Safe, "", false},
+		"the other voters are brokers": {judge(broker2, byHost, voters("139", "9")), Safe, "", false},
+		"the quorum is ignored":        {judge(broker2, byHost, voters("789", "9"), withIgnoreQuorum), Safe, "", false},
 	})
 }
 
