@@ -27,10 +27,10 @@ func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *test
 		env, flags, file string
 		says             string // part of the expected error; empty if the commands must succeed
 	}{
-		"brokers in a variable":           {env: demo + brokers + "$other", says: "COORDSVC_KAFKA_BROKERS names other brokers; to check your cluster, unset COORDSVC_SERVER"},
+		"brokers in a variable":           {env: demo + brokers + "$other", says: "unset one of them"},
 		"--server and a brokers variable": {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
-		"demo brokers mixed with others":  {env: demo + brokers + "$own,$other", says: "names other brokers"},
-		"a properties file":               {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: inFile},
+		"demo brokers mixed with others":  {env: brokers + "$own,$other", flags: "--server $url", says: "names other brokers"},
+		"a properties file":               {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: "unset one of them"},
 		"a settings file":                 {env: demo + "COORDSVC_CONFIG=$file", file: "kafka: {brokers: '$other'}", says: inFile},
 		"a settings file as a flag":       {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: inFile},
 		"the personal file":               {env: demo + "XDG_CONFIG_HOME=$dir", file: "kafka: {brokers: '$other'}", says: inFile},
@@ -38,14 +38,14 @@ func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *test
 		"a current cluster":               {env: demo + "COORDSVC_CLUSTER=prod", says: `there is no cluster "prod"`},
 		"another service":                 {env: demo + "COORDSVC_CONFIG=$file", file: "server: http://$other", says: "names another service"},
 		"the demo in the file":            {flags: "--config $file", file: "{server: '$url', kafka: {brokers: '$other'}}", says: "remove the demo from the file"},
-		"the demo's brokers left over":    {env: brokers + "$own", flags: "--command-config $file", file: "bootstrap.servers=$other", says: "unset COORDSVC_KAFKA_BROKERS"},
+		"the demo's brokers left over":    {env: brokers + "$own", flags: "--command-config $file", file: "bootstrap.servers=$other", says: "would replace all bootstrap servers"},
 
 		"only COORDSVC_SERVER":         {env: demo},
 		"an empty variable":            {env: demo + brokers},
 		"a file without brokers":       {env: demo + "COORDSVC_CONFIG=$file", file: "server: $url/"},
 		"only the demo's brokers":      {env: brokers + "$own"},
-		"the demo and its brokers":     {env: demo + brokers + "$own"},
-		"the demo's brokers as a URL":  {env: demo + brokers + "PLAINTEXT://localhost:$port"},
+		"the demo and its brokers":     {env: brokers + "$own", flags: "--server $url"},
+		"the demo's brokers as a URL":  {env: brokers + "PLAINTEXT://localhost:$port", flags: "--server $url"},
 		"the demo as a flag":           {env: demo + "COORDSVC_CONFIG=$file", flags: "--server $url", file: "kafka: {brokers: '$other'}"},
 		"the demo's brokers as a flag": {env: brokers + "$other", flags: "--kafka-brokers $own"},
 		"the demo as a named cluster":  {flags: "--config $file --cluster demo", file: "clusters: {demo: {brokers: '$own'}, prod: {brokers: '$other'}}"},
@@ -89,7 +89,7 @@ func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *test
 	}
 }
 
-func TestCLIUsesTheServerIfTheEnvironmentSetsBothServerAndBrokers(t *testing.T) {
+func TestServerFlagDecidesIfTheEnvironmentSetsBothServerAndBrokers(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
@@ -103,6 +103,9 @@ func TestCLIUsesTheServerIfTheEnvironmentSetsBothServerAndBrokers(t *testing.T) 
 		env := []string{"COORDSVC_SERVER=" + s.url, "COORDSVC_KAFKA_BROKERS=" + n.freeAddress(t)}
 		for _, command := range []string{"ok-to-stop 2", "is-whole"} {
 			got := commandLine{network: n, args: splitArgs(command), env: env}.run(t)
+			require.Equal(t, exitUsage, got.code, got.err)
+
+			got = commandLine{network: n, args: splitArgs(command + " --server " + s.url), env: env}.run(t)
 			require.Equal(t, exitOK, got.code, got.err)
 		}
 	})
