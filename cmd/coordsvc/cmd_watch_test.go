@@ -124,3 +124,37 @@ func TestWatchFailsIfItCannotWriteItsOutput(t *testing.T) {
 		}
 	})
 }
+
+func TestWatchFailsIfALookupIsOverdueWhenWaitEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		firstTakes, lastWaits time.Duration
+		code                  int
+	}{
+		"the lookup has just begun": {0, 500 * time.Millisecond, exitOK},
+		"every lookup is slow":      {3 * time.Second, 3 * time.Second, exitOK},
+		"responses have stopped":    {0, 3 * time.Second, exitUnreachable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), c.firstTakes+watchEvery+c.lastWaits)
+				defer cancel()
+				w := watcher{out: io.Discard, last: map[string]watched{}}
+				w.lookUp = func() ([]*coordsvcv1.CoordinatorResult, error) {
+					if w.called {
+						<-ctx.Done()
+						return nil, ctx.Err()
+					}
+					time.Sleep(c.firstTakes)
+					return []*coordsvcv1.CoordinatorResult{{Outcome: &coordsvcv1.CoordinatorResult_Coordinator{Coordinator: new(coordsvcv1.Coordinator)}}}, nil
+				}
+				require.Equal(t, errInterrupted, w.run(ctx, 0))
+
+				code := exitOK
+				if err := w.resultWhenWaitEnds(0); err != nil {
+					code = exitCode(err)
+				}
+				require.Equal(t, c.code, code)
+			})
+		})
+	}
+}
