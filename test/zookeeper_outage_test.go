@@ -112,7 +112,7 @@ func askEverything(t *testing.T, service *process) {
 		"brokers:okToStop?nodeIds=2&": `"ZOOKEEPER_SILENT"`,
 		"cluster:isWhole?":            `"ZOOKEEPER_SILENT"`,
 		"partitions?":                 zooKeeperDown,
-		"keys?":                       zooKeeperDown,
+		"keys?":                       `"billing"`, // needs no topic configs
 		"coordinators/GROUP/billing?explain=true&":  zooKeeperDown,
 		"coordinators/GROUP/billing?":               `"nodeId"`,
 		"coordinators/GROUP/billing?readOnly=true&": `"nodeId"`,
