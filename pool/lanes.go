@@ -113,7 +113,7 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, erro
 		l.cluster.awaitResponse(ln, l.broker, l.conn, x.api())
 		return done, err
 	}
-	ln.leave(err == nil && (!ln.zooKeeper || slices.ContainsFunc(x.resps, hasConfigs)))
+	ln.leave(true, err == nil && (!ln.zooKeeper || slices.ContainsFunc(x.resps, hasConfigs)))
 	return done, err
 }
 

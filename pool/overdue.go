@@ -70,6 +70,7 @@ type lane struct {
 	mu        sync.Mutex
 	broker    *broker         // the broker that got the last request; nil if it has left the cluster since
 	lookup    *SentLookup     // the last request, if it was a lookup
+	marker    marker          // tells other processes about the last request
 	conn      *kafkaconn.Conn // the connection of the request in the lane
 	sent      time.Time       // when the request in the lane was sent; zero if the lane is empty
 	allowance time.Duration   // time for the network round trip, which isLate and startTimer add to their limits
@@ -115,16 +116,23 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 		return ln.explain(canceledWait(ctx.Err()))
 	}
 
-	ln.mu.Lock()
-	defer ln.mu.Unlock()
-
 	// The lane is free, but may still refuse req if the previous request lost its connection. That request may still be
 	// blocking a broker thread, for example by waiting for ZooKeeper, so req could block a second one.
-	if err := ln.refusal(oneHandler); err != nil {
+	ln.mu.Lock()
+	err := ln.refusal(oneHandler)
+	ln.mu.Unlock()
+	var placed marker
+	if err == nil && ln.zooKeeper && l.cluster.cfg.PauseDir != "" {
+		placed, err = l.placeMarker(ctx)
+	}
+	if err != nil {
 		<-ln.slot
 		return err
 	}
 
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	ln.marker = placed
 	ln.broker = l.broker
 	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
@@ -229,12 +237,16 @@ func (ln *lane) isLate() bool {
 }
 
 // leave frees the [lane] for the next request. Set recovered if a response has shown that no broker thread is blocked.
-// That ends any pause that the lane began when an earlier request lost its connection (see [lane.refusal]).
-func (ln *lane) leave(recovered bool) {
+// That ends any pause that the lane began when an earlier request lost its connection (see [lane.refusal]). Set done unless
+// the request may still be waiting inside the broker.
+func (ln *lane) leave(done, recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	if recovered {
 		ln.clearLosses()
+	} else if done {
+		ln.marker.remove()
+		ln.marker = ""
 	}
 	if recovered && ln.isOverdue && ln.broker != nil {
 		ln.broker.log.Info("the broker has responded to the overdue request")
@@ -266,6 +278,8 @@ func (ln *lane) clearLosses() {
 	ln.pause = 0
 	ln.retryAt = time.Time{}
 	ln.wasLate = false
+	ln.marker.removeAll()
+	ln.marker = "" // another process may use the same path next
 }
 
 // noteEnd records the outcome of a request that [Cluster.awaitResponse] has taken over: either the response arrived (err
@@ -340,6 +354,6 @@ func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn, api kafkawire.API
 	c.work.Go(func() {
 		defer abandon()
 		err := cn.AwaitResponse()
-		ln.leave(ctx.Err() == nil && ln.noteEnd(b, api, err))
+		ln.leave(err == nil, ctx.Err() == nil && ln.noteEnd(b, api, err))
 	})
 }

@@ -48,7 +48,7 @@ func TestHealthCommandDoesNotRetryDescribeConfigsIfZooKeeperSeemsDown(t *testing
 		require.Equal(t, exitFailed, got.code, got)
 		require.Contains(t, got.out, "ZooKeeper is probably down")
 		require.Contains(t, got.out, "Then run this command again.")
-		require.Contains(t, got.err, "don't repeat this command while ZooKeeper is down")
+		require.Contains(t, got.err, "probably blocking one of a broker's few request threads")
 		require.EqualValues(t, 1, held.Load())
 	})
 }
