@@ -61,7 +61,20 @@ func (l *Lease) placeMarker(ctx context.Context) (marker, error) {
 				"coordsvc tries again after %s UTC, or at once if you delete %s when ZooKeeper is back", sent.Add(pause).UTC().Format(time.DateTime), dir)
 			return "", &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: true, text: text}}
 		}
-		time.Sleep(markerPoll)
+		<-time.After(markerPoll)
+	}
+}
+
+// AwaitZooKeeper waits for the response to a request that needs ZooKeeper, for as long as a healthy broker may take. Call it
+// before Close if [Config.PauseDir] is set. Otherwise a call that timed out or was canceled would begin a needless pause.
+func (c *Cluster) AwaitZooKeeper() {
+	ln := c.zooKeeper
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	for !ln.sent.IsZero() && !ln.isLate() {
+		ln.mu.Unlock()
+		<-time.After(markerPoll)
+		ln.mu.Lock()
 	}
 }
 

@@ -152,6 +152,16 @@ func TestInterruptedCommandsBlockOneThread(t *testing.T) {
 	})
 }
 
+func TestInterruptedCommandBeginsNoPauseIfZooKeeperIsUp(t *testing.T) {
+	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
+		b.down.Store(false)
+		for d := time.Millisecond; d < 100*time.Millisecond; d += 7 * time.Millisecond {
+			b.runFor(t, "is-whole", d)
+			require.Empty(t, b.markers(t), d)
+		}
+	})
+}
+
 func TestWaitSitsOutThePause(t *testing.T) {
 	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
 		b.run(t, "is-whole")
