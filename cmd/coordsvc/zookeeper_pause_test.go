@@ -34,6 +34,8 @@ func withZooKeeperDown(t *testing.T, test func(*testing.T, *zooKeeperBroker)) {
 	simulate(t, func(t *testing.T, n network) {
 		b := &zooKeeperBroker{network: n, stub: n.stub(t, kafkatest.StubConfig{Release: "2.7.2"}), cache: t.TempDir(), topic: "__consumer_offsets"}
 		b.down.Store(true)
+		const leaderAndIsr = 4 // only a broker that uses ZooKeeper offers this API
+		b.stub.SetAPI(leaderAndIsr, kafkawire.VersionRange{Max: 4})
 		for _, key := range []kafkawire.APIKey{kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyListGroups, kafkawire.APIKeyOffsetFetch} {
 			b.stub.SetAPI(key, kafkawire.Supported(key))
 		}
