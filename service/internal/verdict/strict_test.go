@@ -48,3 +48,21 @@ func TestHiddenQuorumDoesNotDisplaceTheAdviceAboutAFault(t *testing.T) {
 		require.Regexp(t, `^Wait until replicas on broker 1 are back in sync\..* Grant coordsvc DESCRIBE on CLUSTER`, advice)
 	}
 }
+
+func TestStrictVerdictNamesWhatIsUncheckedAndOnlyFlagsThatHelp(t *testing.T) {
+	zooKeeper := func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }
+	countDenied := func(c *cluster) { c.Resizes = []inspect.Resize{{Topic: &c.Topics[0], NotSeen: noACL}} }
+	mayBeDenied := visibility(inspect.Visibility{Unlisted: noACL, Likely: true})
+
+	for _, c := range []struct {
+		got            *Report
+		cause, lastTip string
+	}{
+		{judge(broker2, strict, countDenied), "the partition count", "--ignore-partition-count instead"},
+		{isWhole(strict, zooKeeper, minInSync(0), notSeen(inspect.GapMinInSync)), "ZooKeeper", "--ignore-quorum instead"},
+		{judge(broker2, strict, zooKeeper, mayBeDenied), "some topics", "--no-strict"},
+	} {
+		require.Equal(t, "it could not check "+c.cause, c.got.Summary().Cause)
+		require.Regexp(t, c.lastTip+`\.$`, c.got.Summary().Action)
+	}
+}
