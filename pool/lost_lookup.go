@@ -56,9 +56,11 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	switch {
 	case lookup == nil, lookup != ln.lookup:
 	case ln.abandon != nil:
+		ln.removeMarker()
 		ln.abandon()
 		ln.stopClock()
 	case ln.isPausedByLostLookup():
+		ln.removeMarker() // so that clearLosses keeps the markers of other processes, whose requests may still be blocked
 		ln.clearLosses()
 	}
 }

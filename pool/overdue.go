@@ -245,8 +245,7 @@ func (ln *lane) leave(done, recovered bool) {
 	if recovered {
 		ln.clearLosses()
 	} else if done {
-		ln.marker.remove()
-		ln.marker = ""
+		ln.removeMarker()
 	}
 	if recovered && ln.isOverdue && ln.broker != nil {
 		ln.broker.log.Info("the broker has responded to the overdue request")

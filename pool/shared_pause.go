@@ -106,11 +106,12 @@ func readMarkers(dir string) (next marker, sent time.Time, pause time.Duration) 
 	}
 }
 
-// remove records that the marker's request has been answered.
-func (m marker) remove() {
-	if m != "" {
-		_ = os.Remove(string(m))
+// removeMarker records that the lane's last request isn't blocking a thread. The caller holds ln.mu.
+func (ln *lane) removeMarker() {
+	if ln.marker != "" {
+		_ = os.Remove(string(ln.marker))
 	}
+	ln.marker = ""
 }
 
 // removeAll records that ZooKeeper works, so that no earlier request is still blocking a thread.

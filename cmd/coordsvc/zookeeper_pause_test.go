@@ -201,6 +201,33 @@ func TestLookupsThatCreateATopicShareTheBackoff(t *testing.T) {
 	})
 }
 
+// A lookup can't be stuck creating a topic that exists, but the topic doesn't show that ZooKeeper works either.
+func TestLostLookupNeitherBeginsNorEndsAPauseIfItsTopicExists(t *testing.T) {
+	for name, lose := range map[string]kafkatest.Handler{"no response": func(*kafkatest.Request) {}, "lost connection": kafkatest.After(400*time.Millisecond, kafkatest.Hangup)} {
+		t.Run(name, func(t *testing.T) {
+			withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
+				for pauses := range 2 {
+					var lost atomic.Bool
+					b.stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+						if lost.CompareAndSwap(false, true) {
+							lose(r)
+						} else {
+							kafkatest.Default(r)
+						}
+					})
+
+					got := b.run(t, "lookup shop")
+					require.Equal(t, exitOK, got.code, got)
+					require.Len(t, b.markers(t), pauses)
+
+					b.run(t, "is-whole")
+					time.Sleep(time.Minute)
+				}
+			})
+		})
+	}
+}
+
 func TestCommandsWorkWithoutAWritableCache(t *testing.T) {
 	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
 		b.cache = testenv.File(t, "file", "not a directory")
