@@ -42,6 +42,10 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 		defer os.RemoveAll(dir)
+		// The tests' home directory is kept between runs, but the commands' ZooKeeper backoff must not be.
+		if err := os.Setenv("XDG_CACHE_HOME", filepath.Join(dir, "cache")); err != nil {
+			panic(err)
+		}
 		program = filepath.Join(dir, "coordsvc")
 		if out, err := buildProgram(program, buildFlags...); err != nil {
 			fmt.Fprintf(os.Stderr, "cannot build coordsvc: %v\n%s", err, out)
