@@ -44,6 +44,7 @@ func TestHiddenQuorumDoesNotDisplaceTheAdviceAboutAFault(t *testing.T) {
 	r := judge(broker2, topic("a", "123", "23", 1), quorumNotSeenBy(noACL), strict)
 
 	require.False(t, r.WaitingHelps)
+	require.Contains(t, r.Summary().Effects, "coordsvc could not check the controller quorum.")
 	for _, advice := range []string{r.Advice, r.Summary().Action} {
 		require.Regexp(t, `^Wait until replicas on broker 1 are back in sync\..* Grant coordsvc DESCRIBE on CLUSTER`, advice)
 	}

@@ -185,7 +185,11 @@ func (r *Report) answer(cluster string) string {
 // and sentences that s.Effects already has.
 func (s *Summary) addEffects(clauses []string, except ...string) {
 	for _, clause := range clauses {
-		if line := sentence(clause); clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
+		line := sentence(clause)
+		if rest, found := strings.CutPrefix(line, "It could not "); found { // in a list, "it" would seem to mean a broker
+			line = "coordsvc could not " + rest
+		}
+		if clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
 			s.Effects = append(s.Effects, line)
 		}
 	}
