@@ -22,7 +22,8 @@ func (isWholeCmd) Help() string {
 	return `Examples:
 
     coordsvc is-whole
-    coordsvc is-whole 1 2 3 --wait 10m
+    coordsvc is-whole 1 2 3 --wait 10m \
+      --kafka-brokers kafka-1:9092,kafka-2:9092
 
 A cluster is healthy if every broker that has replicas is up, all replicas are in sync, and all KRaft voters have caught up. Run it with --wait at the end of a rolling restart, to make sure that the last broker is back.
 
