@@ -7,7 +7,7 @@ import (
 
 // gateFlags are the flags of ok-to-stop and is-whole.
 type gateFlags struct {
-	Strict       bool           `default:"true" negatable:"" help:"Fail if a missing permission cuts the check short. This is the default. With --no-strict, coordsvc checks what its permissions allow, and says what it left out."`
+	Strict       bool           `default:"true" negatable:"" help:"Fail if a missing permission cuts the check short (the default). --no-strict skips what coordsvc may not see, and says so."`
 	Wait         time.Duration  `placeholder:"TIME" help:"Keep checking for up to this long, until the check has passed for --stable-for."`
 	StableFor    *time.Duration `placeholder:"TIME" help:"How long the check must keep passing before --wait succeeds. Default: 30s."`
 	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Exclude these topics from the check. * matches any text. A pattern matches internal topics only if it begins with __."`
