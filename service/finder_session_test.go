@@ -48,7 +48,7 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 				cfg := pool.DefaultConfig()
 				cfg.Bootstrap, cfg.Dial = kafkatest.Addrs(stub), network.DialContext
 				cfg.MaxConnectionsPerBroker = 1 // otherwise a refresh of Metadata may dial a second connection, with a younger session
-				cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}
+				cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, AllowPlaintext: true, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}
 				cluster, err := pool.NewCluster(cfg)
 				require.NoError(t, err)
 				cluster.Start()
@@ -96,6 +96,6 @@ func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 		r.requireFound(r.find(10*time.Second, keysOf(8, "key")...))
 	}, func(r *rig, c *pool.Config) {
 		r.stubs[0].RequireSASL(&kafkatest.SASL{Users: map[string]string{"alice": "secret"}})
-		c.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}
+		c.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, AllowPlaintext: true, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}
 	})
 }

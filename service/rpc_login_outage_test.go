@@ -38,6 +38,6 @@ func TestLookupsFailWithARetriableErrorUntilTheTokenEndpointIsBack(t *testing.T)
 		for _, stub := range r.stubs {
 			stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"token": "alice"}})
 		}
-		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismOAuthBearer, Credential: token}
+		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismOAuthBearer, AllowPlaintext: true, Credential: token}
 	})
 }

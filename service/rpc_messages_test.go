@@ -33,7 +33,7 @@ func TestLookupErrorsNameTheCauseAndGiveSpecificAdvice(t *testing.T) {
 		}
 	}
 	password := func(p string) *pool.SASL {
-		return &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return p, nil }}
+		return &pool.SASL{Mechanism: pool.MechanismPlain, AllowPlaintext: true, Username: "alice", Credential: func(context.Context) (string, error) { return p, nil }}
 	}
 	// secured gives the stub a certificate for a host, and has the client verify it.
 	secured := func(host string, lifetime time.Duration) func(*kafkatest.Stub, *pool.Config) {

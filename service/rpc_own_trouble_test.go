@@ -210,7 +210,7 @@ func TestWrongSASLPasswordIsNotReportedAsAnOutage(t *testing.T) {
 		l := &link{network: network, addrs: kafkatest.Addrs(c.stubs[0])}
 		s := l.service(t, func(cfg *pool.Config) {
 			cfg.Dial = network.DialContext
-			cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "right", nil }}
+			cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, AllowPlaintext: true, Username: "alice", Credential: func(context.Context) (string, error) { return "right", nil }}
 		})
 
 		a := askEverything(t, s, 0)

@@ -114,19 +114,8 @@ func TestClientCertificateIsReloadedWhenItsFilesChange(t *testing.T) {
 	require.Equal(t, 2, strings.Count(log.String(), "changed files cannot be used"))
 }
 
-func TestWarningIsLoggedForUnencryptedPasswordsOrUnverifiedBrokers(t *testing.T) {
+func TestWarningIsLoggedForUnverifiedBrokers(t *testing.T) {
 	logger, log := newLog()
-	for mechanism, warned := range map[string]bool{"PLAIN": true, "SCRAM-SHA-256": false} {
-		for _, encrypted := range []bool{false, true} {
-			log.Reset()
-			_, err := SASL(config.Kafka{SASL: config.KafkaSASL{Mechanism: mechanism, Username: "a", Password: "hunter2"}, TLS: config.KafkaTLS{Enabled: encrypted}}, logger)
-			require.NoError(t, err)
-			require.Equal(t, warned && !encrypted, strings.Contains(log.String(), "are sent unencrypted"), "%s %v", mechanism, encrypted)
-			require.LessOrEqual(t, strings.Count(log.String(), "\n"), 1)
-			require.NotContains(t, log.String(), "hunter2")
-		}
-	}
-	log.Reset()
 	_, err := TLS(config.Kafka{TLS: config.KafkaTLS{Enabled: true, InsecureSkipVerify: true}}, logger)
 	require.NoError(t, err)
 	require.Contains(t, log.String(), "not checked")

@@ -17,6 +17,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 // A proxy is the HTTP proxy that an environment variable selects for one target URL.
@@ -103,15 +105,14 @@ func Route(target string) string {
 
 // Exposure checks whether others can read the requests to target, which is a URL. Requests are exposed if they use plain
 // HTTP, and either go to another machine or pass through a proxy. For exposed requests, Exposure returns the host followed
-// by its [Route], for use in a warning. Otherwise it returns "".
+// by its [Route], for use in a message. Otherwise it returns "".
 func Exposure(target string) string {
 	u, err := url.Parse(target)
 	if err != nil || u.Scheme != "http" {
 		return ""
 	}
 	route := Route(target)
-	loopback := strings.EqualFold(u.Hostname(), "localhost") || net.ParseIP(u.Hostname()).IsLoopback()
-	if loopback && route == "" {
+	if dns.IsLoopback(u.Hostname()) && route == "" {
 		return ""
 	}
 	return u.Host + route

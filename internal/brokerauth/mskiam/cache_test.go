@@ -337,7 +337,7 @@ func TestConnectionOutlivesTheAWSCredentialsOfItsSessions(t *testing.T) {
 		cfg.Bootstrap = []string{stub.Addr()}
 		cfg.Dial = network.DialContext
 		cfg.MaxConnectionsPerBroker = 1
-		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismAWSMSKIAM, Sign: sign}
+		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismAWSMSKIAM, AllowPlaintext: true, Sign: sign}
 		c, err := pool.NewCluster(cfg)
 		require.NoError(t, err)
 

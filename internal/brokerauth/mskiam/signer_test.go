@@ -75,7 +75,7 @@ func newCluster(t *testing.T, network *kafkatest.Network, addr string, settings 
 	require.NoError(t, err)
 	cfg := pool.DefaultConfig()
 	cfg.Bootstrap, cfg.Dial, cfg.MaxConnectionsPerBroker = []string{addr}, network.DialContext, 1
-	cfg.SASL = &pool.SASL{Mechanism: pool.MechanismAWSMSKIAM, Sign: signer.Message}
+	cfg.SASL = &pool.SASL{Mechanism: pool.MechanismAWSMSKIAM, AllowPlaintext: true, Sign: signer.Message}
 	c, err := pool.NewCluster(cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close(context.Background())) })

@@ -74,7 +74,7 @@ func TestReauthenticationErrorSuggestsCheckingWhetherCoordsvcWasPaused(t *testin
 	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context())
 	require.NoError(t, err)
 	defer c.Close()
-	cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
+	cfg.SASL = &SASL{Mechanism: MechanismPlain, AllowPlaintext: true, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
 	c.session.Mechanism = MechanismPlain
 	require.ErrorContains(t, c.Authenticate(t.Context()), "check whether the coordsvc process is being paused")
 }
@@ -112,7 +112,7 @@ func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error 
 	stub := kafkatest.NewStub(t, stubConfig)
 	if strings.HasPrefix(protocol, "SASL") {
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ada": "secret"}})
-		cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
+		cfg.SASL = &SASL{Mechanism: MechanismPlain, AllowPlaintext: true, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
 	}
 
 	cfg.Dial = network.DialContext

@@ -28,19 +28,21 @@ type mechanism struct {
 	begin func(context.Context, *Conn) (_ conversation, secret string, _ error)
 	// advice says what to do if a broker refuses the credentials.
 	advice string
+	// sendsSecret is true if somebody who reads the login can use it to log in too.
+	sendsSecret bool
 }
 
 const passwordAdvice = "check the user and the password in kafka.sasl.*, and that the user exists for this mechanism"
 
 var mechanisms = []mechanism{
-	{MechanismPlain, needsUser, beginPlain, passwordAdvice},
-	{MechanismScramSHA256, needsUser, beginScram, passwordAdvice},
-	{MechanismScramSHA512, needsUser, beginScram, passwordAdvice},
-	{MechanismOAuthBearer, needsCredential, beginOAuthBearer, "compare the token's issuer, audience and scope with the broker's configuration"},
+	{MechanismPlain, needsUser, beginPlain, passwordAdvice, true},
+	{MechanismScramSHA256, needsUser, beginScram, passwordAdvice, false},
+	{MechanismScramSHA512, needsUser, beginScram, passwordAdvice, false},
+	{MechanismOAuthBearer, needsCredential, beginOAuthBearer, "compare the token's issuer, audience and scope with the broker's configuration", true},
 	{MechanismAWSMSKIAM, needsSign, beginIAM,
-		"check that the AWS credentials have not expired, that their IAM policy allows kafka-cluster:Connect on this cluster, and that the region is right (kafka.sasl.aws.region)"},
+		"check that the AWS credentials have not expired, that their IAM policy allows kafka-cluster:Connect on this cluster, and that the region is right (kafka.sasl.aws.region)", true},
 	{MechanismGSSAPI, needsKerberos, beginGSSAPI,
-		"compare the clocks of this machine and of the broker, check kafka.sasl.kerberos.service-name, and search the broker's log for an old keytab or a principal that it cannot map"},
+		"compare the clocks of this machine and of the broker, check kafka.sasl.kerberos.service-name, and search the broker's log for an old keytab or a principal that it cannot map", false},
 }
 
 // Mechanisms returns the supported SASL mechanisms.
