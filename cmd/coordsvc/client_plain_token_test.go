@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,16 +14,16 @@ import (
 )
 
 // The command "config --terminal" does not connect to the server, so the hosts in the table need not exist.
-func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
+func TestCLIRefusesToSendATokenUnencryptedToARemoteHost(t *testing.T) {
 	kafkatest.SetProxy(t, "HTTP_PROXY", "")
 	const server = "--server=http://coordsvc.example:8080"
 	const token = "COORDSVC_TOKEN=hunter2"
-	const warning = "warning: the token is sent unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
+	const refusal = "the token would be sent unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to accept the risk\n"
 	allowed := "--config=" + testenv.File(t, "file", "server: http://coordsvc.example:8080\nallow-plain-token: true")
 
 	for _, c := range []struct{ flags, env, want string }{
-		{server, token, warning},
-		{server + " --token-file=" + testenv.File(t, "file", "hunter2"), "", warning},
+		{server, token, refusal},
+		{server + " --token-file=" + testenv.File(t, "file", "hunter2"), "", refusal},
 		{"--server=HTTP://192.0.2.1", token, "unencrypted to 192.0.2.1;"},
 		{"--server=http://localhost.example", token, "unencrypted to localhost.example;"},
 		{server, "", ""},
@@ -32,15 +33,19 @@ func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 		{"--server=http://[::1]:8080", token, ""},
 		{server + " --allow-plain-token", token, ""},
 		{server, token + " COORDSVC_ALLOW_PLAIN_TOKEN=true", ""},
-		{server, token + " COORDSVC_ALLOW_PLAIN_TOKEN=false", warning},
-		{server + " --allow-plain-token=false", token + " COORDSVC_ALLOW_PLAIN_TOKEN=true", warning},
+		{server, token + " COORDSVC_ALLOW_PLAIN_TOKEN=false", refusal},
+		{server + " --allow-plain-token=false", token + " COORDSVC_ALLOW_PLAIN_TOKEN=true", refusal},
 		{allowed, token, ""},
 		{allowed + " --server=http://other.example", token, "unencrypted to other.example;"},
 	} {
 		got := commandLine{args: strings.Fields("config --terminal " + c.flags), env: strings.Fields(c.env)}.run(t)
-		require.Equal(t, exitOK, got.code, "%v: %v", c, got)
+		wantCode := exitOK
+		if c.want != "" {
+			wantCode = exitUsage
+		}
+		require.Equal(t, wantCode, got.code, "%v: %v", c, got)
 		require.Contains(t, got.err, c.want, c)
-		require.Equal(t, c.want != "", strings.Contains(got.err, "warning"), "%v: %v", c, got)
+		require.NotContains(t, got.err, "warning", c)
 	}
 
 	got := commandLine{args: []string{"keys", "--server=http://" + kafkatest.ReserveAddr(t)}, env: []string{"COORDSVC_ALLOW_PLAIN_TOKEN=perhaps"}}.run(t)
@@ -48,16 +53,26 @@ func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 	require.Contains(t, got.err, "neither true nor false")
 }
 
-func TestUnencryptedTokenWarningMentionsTheHTTPProxy(t *testing.T) {
-	proxy := realSockets.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
+func TestMessagesAboutAnUnencryptedTokenMentionTheHTTPProxy(t *testing.T) {
+	var calls atomic.Int32
+	proxy := realSockets.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
+		calls.Add(1)
+		fmt.Fprint(w, `{"whole":true}`)
+	})
 	kafkatest.SetProxy(t, "HTTP_PROXY", proxy)
 	server := kafkatest.BehindProxy(t, "http")
 	route := "unencrypted to " + strings.TrimPrefix(server, "http://") + " (through the proxy " + proxy + " in HTTP_PROXY)"
 
-	got := commandLine{args: strings.Fields("is-whole -o json --server=" + server), env: []string{"COORDSVC_TOKEN=hunter2"}}.run(t)
-	require.Equal(t, exitOK, got.code, got)
+	command := commandLine{args: strings.Fields("is-whole -o json --server=" + server), env: []string{"COORDSVC_TOKEN=hunter2"}}
+	got := command.run(t)
+	require.Equal(t, exitUsage, got.code, got)
 	require.Equal(t, 1, strings.Count(got.err, route), got.err)
-	require.NotContains(t, got.out, "unencrypted")
+	require.Zero(t, calls.Load())
+
+	command.args = append(command.args, "--allow-plain-token")
+	got = command.run(t)
+	require.Equal(t, exitOK, got.code, got)
+	require.Empty(t, got.err)
 
 	// With OAuth, a command fetches a token before it logs in to Kafka. Here the fetch uses plain HTTP, through the proxy in
 	// HTTP_PROXY. The command must warn that the token is unencrypted, and the warning must mention this proxy.
