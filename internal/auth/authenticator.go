@@ -70,21 +70,10 @@ func New(cfg Config) (*Authenticator, error) {
 		return nil, &SettingError{"auth.allowed-subjects", errors.New("is set, but client certificates are not required; set tls.client-auth to require")}
 	}
 
-	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, parseTokens); err != nil {
+	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, a.readTokens); err != nil {
 		return nil, err
 	}
-
-	readPolicy := func(content []byte) (*policy, error) {
-		read, err := parsePolicy(content, cfg.Clusters)
-		if err != nil {
-			return nil, err
-		}
-		for _, warning := range read.warnings() {
-			cfg.Logger.Warn(warning, "setting", "auth.policy-file", "file", cfg.PolicyFile)
-		}
-		return read, nil
-	}
-	if a.policy, err = load(a, "auth.policy-file", cfg.PolicyFile, readPolicy); err != nil {
+	if a.policy, err = load(a, "auth.policy-file", cfg.PolicyFile, a.readPolicy); err != nil {
 		return nil, err
 	}
 
@@ -92,6 +81,35 @@ func New(cfg Config) (*Authenticator, error) {
 		a.jwts, err = a.newVerifier(cfg.OIDC)
 	}
 	return a, err
+}
+
+// readTokens parses the token file. At startup, a file without tokens is a mistake. Later, it means that somebody has
+// revoked the last token, so the old tokens must not stay in use.
+func (a *Authenticator) readTokens(content []byte) (*tokens, error) {
+	read, err := parseTokens(content)
+	if isReload := a.tokens != nil; isReload && errors.Is(err, errNoToken) {
+		a.cfg.Logger.Warn("the token file has no token, so all of its tokens are revoked; add a token before the next restart, "+
+			"because coordsvc doesn't start with such a file", "setting", "auth.token-file", "file", a.cfg.TokenFile)
+		return new(tokens), nil
+	}
+	return read, err
+}
+
+// readPolicy parses the policy file, and logs its warnings. Like readTokens, it lets a reload remove the last rule.
+func (a *Authenticator) readPolicy(content []byte) (*policy, error) {
+	warn := func(text string) { a.cfg.Logger.Warn(text, "setting", "auth.policy-file", "file", a.cfg.PolicyFile) }
+	read, err := parsePolicy(content, a.cfg.Clusters)
+	if isReload := a.policy != nil; isReload && errors.Is(err, errNoRule) {
+		warn("the policy has no rule, so it denies every key; add a rule before the next restart, because coordsvc doesn't start with such a file")
+		return &policy{hideOtherClusters: a.policy.Get().hideOtherClusters}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range read.warnings() {
+		warn(warning)
+	}
+	return read, nil
 }
 
 // SettingError is an error in the value of a setting. An error in the content of a file is a *reload.Error instead.

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -83,6 +84,8 @@ func (p *policy) authorize(caller Caller, cluster string, keyType coordsvcv1.Key
 	return denied
 }
 
+var errNoRule = errors.New("it has no rule, so it would deny every key to every caller; add a list named rules, such as rules: [{callers: […], prefixes: […]}]")
+
 // parsePolicy parses a policy file, whose rules may refer only to the given clusters. An error in a rule includes the
 // line number.
 func parsePolicy(content []byte, clusters []string) (*policy, error) {
@@ -100,7 +103,7 @@ func parsePolicy(content []byte, clusters []string) (*policy, error) {
 		}
 	}
 	if len(reader.policy.rules) == 0 {
-		return nil, fmt.Errorf("it has no rule, so it would deny every key to every caller; add a list named rules, such as rules: [{callers: […], prefixes: […]}]")
+		return nil, errNoRule
 	}
 	return reader.policy, nil
 }
@@ -175,6 +178,9 @@ func (r *policyReader) hideOtherClusters(node ast.Node) error {
 }
 
 func (r *policyReader) rules(node ast.Node) error {
+	if _, isBlank := node.(*ast.NullNode); isBlank {
+		return nil
+	}
 	list, ok := node.(*ast.SequenceNode)
 	if !ok {
 		return mistakeAt(node, "rules must be a list: each rule begins with a dash")

@@ -34,6 +34,8 @@ const (
 	maxNameLength  = 128
 )
 
+var errNoToken = errors.New("it has no token; write one name:token per line")
+
 // parseTokens parses a token file. An error in a line gives the line number, but never the text, which may be a token.
 func parseTokens(content []byte) (*tokens, error) {
 	text, err := textfile.Decode(content)
@@ -67,7 +69,7 @@ func parseTokens(content []byte) (*tokens, error) {
 	}
 
 	if len(set.digests) == 0 {
-		return nil, errors.New("it has no token; write one name:token per line")
+		return nil, errNoToken
 	}
 	return set, nil
 }
