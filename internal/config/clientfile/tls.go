@@ -3,8 +3,6 @@ package clientfile
 import (
 	"slices"
 	"strings"
-
-	"github.com/coordsvc/coordsvc/internal/files/pemfile"
 )
 
 const (
@@ -27,7 +25,7 @@ func (t *translator) tls(protocol entry) {
 	if !t.setInline(caFile, "ssl.truststore.certificates", "ssl.ca.pem") {
 		t.caLocation(caFile, "ssl.truststore.location", "ssl.ca.location")
 	}
-	t.revocations()
+	t.setLocation("kafka.tls.crl-file", "ssl.crl.location")
 	t.certificate()
 	password := func(name string) string {
 		e, _ := t.find(name)
@@ -95,23 +93,6 @@ func (t *translator) version() {
 	if given && !names(highest, old) && !names(highest, latest) && !strings.EqualFold(highest.value, "TLS") {
 		t.warn(highest, tooOld)
 	}
-}
-
-// revocations translates ssl.crl.location, the file with certificate revocation lists.
-func (t *translator) revocations() {
-	e, ok := t.find("ssl.crl.location")
-	if !ok {
-		return
-	}
-	content, ok := t.readOptionalFile(e)
-	if !ok {
-		return
-	}
-	if _, err := pemfile.ReadCRLs(content); err != nil {
-		t.warn(e, "coordsvc ignores it: %s: %s", absolutePath(e.value), err)
-		return
-	}
-	t.set("kafka.tls.crl-file", absolutePath(e.value), e)
 }
 
 // certificate translates the client certificate and its key.
