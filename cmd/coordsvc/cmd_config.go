@@ -116,8 +116,8 @@ func warnListen(inv *invocation, loaded *config.Loaded) {
 		{"grpc.address", loaded.GRPC.Address}, {"http.address", loaded.HTTP.Address}, {"admin.address", loaded.Admin.Address},
 	} {
 		host, _, err := net.SplitHostPort(listener.address)
-		if err != nil {
-			continue // config.Load has already validated the address
+		if err != nil || host == "localhost" {
+			continue // config.Load has already validated the address, and the server doesn't look up localhost
 		}
 		opened, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 		if err != nil {
@@ -173,23 +173,27 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	return nil
 }
 
-// settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out. Strings
-// are quoted with strconv.Quote, whose output is valid YAML and has no raw control characters or bidirectional marks.
+// settingsYAML writes the entries as a settings file. Secrets, settings without a value and the API's default addresses
+// are commented out. Strings are quoted with strconv.Quote, whose output is valid YAML and has no raw control characters
+// or bidirectional marks.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
 	var groups []string // the YAML keys under which the previous setting was nested
 	for _, e := range entries {
 		path := e.Keys()
 		groups = config.OpenGroups(&b, groups, path[:len(path)-1])
-		comment := ""
+		comment, origin := "", displayText(e.Origin.String())
 		if e.Value == "" || strings.Contains(e.Value, config.Redacted) {
 			comment = "# "
+		}
+		if e.IsDerivedDefault() {
+			comment, origin = "# ", "the default depends on authentication"
 		}
 		value := strconv.Quote(e.Value)
 		if e.Type() == "boolean" || e.Type() == "integer" || e.Type() == "number" || e.Type() == "duration" {
 			value = e.Value
 		}
-		fmt.Fprintf(&b, "%s%s%s: %s # %s\n", strings.Repeat("  ", len(groups)), comment, path[len(path)-1], value, displayText(e.Origin.String()))
+		fmt.Fprintf(&b, "%s%s%s: %s # %s\n", strings.Repeat("  ", len(groups)), comment, path[len(path)-1], value, origin)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

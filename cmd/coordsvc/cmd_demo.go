@@ -26,7 +26,7 @@ type demoCmd struct {
 
 // Help returns the text that kong shows under the usage.
 func (demoCmd) Help() string {
-	return `The Kafka cluster is simulated inside this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
+	return `The Kafka cluster is simulated inside this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address, or publish a port of the container image. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
 
 The demo also takes --config and the flags of "coordsvc serve --help", except those for Kafka, TLS, authentication and tracing.
 
@@ -47,7 +47,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	moved := demoSettings(loaded)
+	moved := demoSettings(loaded, isAddressInUse)
 	cluster, err := democluster.Start(democluster.Layout{
 		Brokers: 3, Groups: append(democluster.Names(115), demoKeys...), TransactionalIDs: democluster.Names(30),
 		Topics: []democluster.Topic{democluster.Orders},
@@ -89,7 +89,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 
 // demoSettings changes some defaults to suit the demo, and keeps any value that the user has set. It returns a message for
 // each listener that had to move to a free port because its default port is in use.
-func demoSettings(loaded *config.Loaded) []string {
+func demoSettings(loaded *config.Loaded, isInUse func(address string) bool) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }
 	// Log only warnings and errors, so that the demo's example commands stay visible.
@@ -101,6 +101,10 @@ func demoSettings(loaded *config.Loaded) []string {
 		loaded.Shutdown.DrainDelay = 0
 	}
 
+	host := "127.0.0.1"
+	if loaded.InImage() {
+		host = "" // a published port doesn't reach the container's loopback address
+	}
 	for _, listener := range []struct {
 		path, name string
 		address    *string
@@ -112,10 +116,11 @@ func demoSettings(loaded *config.Loaded) []string {
 		if given(listener.path) {
 			continue
 		}
-		usual := "127.0.0.1" + *listener.address
+		_, port, _ := net.SplitHostPort(*listener.address)
+		usual := net.JoinHostPort(host, port)
 		*listener.address = usual
-		if isAddressInUse(usual) {
-			*listener.address = "127.0.0.1:0"
+		if isInUse(usual) {
+			*listener.address = net.JoinHostPort(host, "0")
 			moved = append(moved, listener.name+" does not use its default port, because "+usual+" is in use")
 		}
 	}

@@ -19,6 +19,8 @@ type serveCmd struct {
 func (serveCmd) Help() string {
 	return `The service starts even if Kafka is down, and answers calls as soon as it reaches a broker. SIGTERM and Ctrl-C let the calls in flight finish; a second signal stops the service immediately.
 
+Without authentication, only this machine can call the API, unless you set --http-address and --grpc-address, or publish a port of the container image.
+
 Examples:
 
     coordsvc serve --kafka-brokers kafka-1.example:9092,kafka-2.example:9092

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
@@ -13,6 +15,8 @@ func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 	settings := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(settings, []byte("auth:\n  token-file: "+empty+"\n"), 0o600))
+	lostList := testenv.File(t, "lost.properties", "security.protocol=SSL\nssl.crl.location=/nowhere\n")
+	emptyList := testenv.File(t, "empty.properties", "security.protocol=SSL\nssl.crl.location="+empty+"\n")
 
 	for name, c := range map[string]struct {
 		args []string
@@ -22,6 +26,9 @@ func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
 		"token file":                {args: []string{"--config", settings}, says: "auth.token-file (file " + settings + ":2): " + empty + ": it has no token"},
 		"certificate":               {args: []string{"--tls-enabled", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"}, says: "tls.cert-file (flag --tls-cert-file): /nowhere: cannot be read: no such file or directory"},
 		"issuer":                    {env: []string{"COORDSVC_AUTH_OIDC_ISSUER=http://login.example", "COORDSVC_AUTH_OIDC_AUDIENCE=a"}, says: "auth.oidc.issuer (environment COORDSVC_AUTH_OIDC_ISSUER): \"http://login.example\" must begin with https://"},
+		"missing CRL":               {args: []string{"--kafka-properties-file", lostList}, says: lostList + ":2): /nowhere: cannot be read"},
+		"invalid CRL":               {args: []string{"--kafka-properties-file", emptyList}, says: emptyList + ":2): " + empty + ": "},
+		"empty token file setting":  {env: []string{"COORDSVC_AUTH_TOKEN_FILE="}, says: "auth.token-file (environment COORDSVC_AUTH_TOKEN_FILE): is empty"},
 		"TLS without a certificate": {args: []string{"--tls-enabled"}, says: "tls.enabled (flag --tls-enabled): needs the certificate"},
 	} {
 		for _, command := range []string{"serve", "config"} {

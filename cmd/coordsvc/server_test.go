@@ -216,7 +216,8 @@ func TestConfigCommandIgnoresSettingsThatOnlyClientCommandsUse(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
 	with := commandLine{args: append(args, testenv.File(t, "file", "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
 	require.Equal(t, coordsvc(t, append(args, testenv.File(t, "file", ""))...), with)
-	require.Contains(t, coordsvc(t, append(args, testenv.File(t, "file", "token-file: tokens"))...).err, "the service reads auth.token-file")
+	require.Contains(t, coordsvc(t, append(args, testenv.File(t, "file", "token-file: tokens"))...).err, "would accept every caller; set auth.token-file")
+	require.Contains(t, coordsvc(t, append(args, testenv.File(t, "file", "cert-file: a"))...).err, "the service reads tls.cert-file")
 }
 
 func TestOkToStopFailsIfTheServerVersionIsTooOld(t *testing.T) {

@@ -1,6 +1,9 @@
 # Settings of the service coordsvc. You only have to set kafka.brokers. The commented values
 # are the defaults, or examples if a setting has no default.
 #
+# Without authentication, only this machine can call the API. To admit other machines, set up
+# the section auth, or set the address in the sections grpc and http to 0.0.0.0:PORT.
+#
 # Every user of this machine can read this file. Put passwords and private keys into files of
 # their own (see LoadCredential= in coordsvc.service), and name those files here.
 #
@@ -262,17 +265,20 @@ lookup:
 
 # gRPC port.
 grpc:
-  # Address of the gRPC port, as host:port. Without a host, coordsvc listens on all addresses. Port
-  # 0 selects a free port.
-  #address: ":9090"
+  # Address of the gRPC port, as host:port. With authentication, or in the container image, the
+  # default is :9090 instead. With the host 0.0.0.0 or without a host, coordsvc listens on all
+  # addresses, so other machines can connect. Port 0 selects a free port.
+  #address: "localhost:9090"
 
   # Serve gRPC reflection, which lets tools such as grpcurl discover the API.
   #reflection: true
 
 # REST port.
 http:
-  # Address of the REST port, as host:port.
-  #address: ":8080"
+  # Address of the REST port, as host:port. With authentication, or in the container image, the
+  # default is :8080 instead. With the host 0.0.0.0 or without a host, coordsvc listens on all
+  # addresses, so other machines can connect.
+  #address: "localhost:8080"
 
   # Serve the console for operators (/console) on the REST port.
   #console: true
@@ -287,9 +293,9 @@ http:
 
 # Admin port.
 admin:
-  # Address of the admin port, as host:port. It serves health checks, metrics and the effective
-  # settings. The port uses plain HTTP without authentication, so don't expose it outside your
-  # internal network.
+  # Address of the admin port, as host:port. It serves health checks and metrics, and shows the
+  # effective settings to this machine only. The port uses plain HTTP without authentication, so
+  # don't expose it outside your internal network.
   #address: ":8081"
 
   # Serve Go profiles at /debug/pprof/ on the admin port.

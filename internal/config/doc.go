@@ -10,7 +10,8 @@
 // mistakes together rather than one at a time. For an invalid value, it names the setting and where the value came from.
 //
 // An empty environment variable counts as not set, and so does a YAML key without a value. Both arise by accident, from
-// `${X:-}` in a Compose file or from a commented-out value. An empty flag (--x=) does count as a value.
+// `${X:-}` in a Compose file or from a commented-out value. An empty flag (--x=) does count as a value. The
+// exception is an empty access setting, which is a mistake if it would let callers in (access.go).
 //
 // # Terms
 //

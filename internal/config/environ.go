@@ -16,14 +16,15 @@ var serviceLink = regexp.MustCompile(`^` + EnvPrefix +
 	`([^=]+_)?(SERVICE_HOST=|SERVICE_PORT(_[^=]+)?=|PORT=[a-z]+://|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?=)`)
 
 // fromEnviron reads settings from the environment variables that begin with [EnvPrefix]. It returns an error for each
-// variable that matches no setting. It skips empty variables, [ConfigEnv], and the variables that Kubernetes or Docker set
-// (see serviceLink).
+// variable that matches no setting. It skips empty variables, [ConfigEnv], [ImageEnv], and the variables that Kubernetes or
+// Docker set (see serviceLink).
 func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 	var values []located
 	var mistakes []error
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
-		if !strings.HasPrefix(name, EnvPrefix) || name == ConfigEnv || value == "" || serviceLink.MatchString(variable) {
+		isNoSetting := name == ConfigEnv || name == ImageEnv || serviceLink.MatchString(variable)
+		if !strings.HasPrefix(name, EnvPrefix) || isNoSetting || value == "" {
 			continue
 		}
 		i := slices.IndexFunc(table, func(s *Setting) bool { return s.Env() == name })

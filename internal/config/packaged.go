@@ -81,6 +81,9 @@ func wrap(text string, width int) []string {
 const packagedHead = `# Settings of the service coordsvc. You only have to set kafka.brokers. The commented values
 # are the defaults, or examples if a setting has no default.
 #
+# Without authentication, only this machine can call the API. To admit other machines, set up
+# the section auth, or set the address in the sections grpc and http to 0.0.0.0:PORT.
+#
 # Every user of this machine can read this file. Put passwords and private keys into files of
 # their own (see LoadCredential= in coordsvc.service), and name those files here.
 #

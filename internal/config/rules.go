@@ -61,7 +61,11 @@ func portsConflict(a, b string) bool {
 	if portA != portB || portA == "0" {
 		return false
 	}
-	return hostA == hostB || isWildcardHost(hostA) || isWildcardHost(hostB)
+	if hostB == "localhost" {
+		hostA, hostB = hostB, hostA
+	}
+	sharesLoopback := hostA == "localhost" && (hostB == "127.0.0.1" || hostB == "::1")
+	return hostA == hostB || sharesLoopback || isWildcardHost(hostA) || isWildcardHost(hostB)
 }
 
 func isWildcardHost(host string) bool {

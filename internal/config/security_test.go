@@ -48,27 +48,3 @@ func TestLoadRejectsIncompleteServerTLSAndAuthSettings(t *testing.T) {
 		})
 	}
 }
-
-func TestAllowedSubjectsWithoutEntriesGetAWarning(t *testing.T) {
-	const (
-		mutual   = "tls: {enabled: true, cert-file: c, key-file: k, client-auth: require, client-ca-file: ca}\n"
-		blank    = "auth:\n  allowed-subjects:\n    # - orders\n"
-		variable = "COORDSVC_AUTH_ALLOWED_SUBJECTS="
-	)
-	for name, c := range map[string]struct{ file, env, want string }{
-		"last entry is commented out": {mutual + blank, "", ":3): has no entries"},
-		"null":                        {mutual + "auth: {allowed-subjects: null}", "", ":2): has no entries"},
-		"empty variable":              {mutual, variable, "SUBJECTS): has no entries"},
-		"not set":                     {mutual, "", ""},
-		"entries in the file":         {mutual + blank + "    - billing\n", variable, ""},
-		"entries in the variable":     {mutual + blank, variable + "orders", ""},
-		"no client certificates":      {blank, "", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			loaded, err := Load(Sources{File: writeFile(t, c.file), Environ: []string{c.env}})
-			require.NoError(t, err)
-			require.Contains(t, strings.Join(loaded.Warnings, "\n"), c.want)
-			require.Equal(t, c.want == "", loaded.Warnings == nil, loaded.Warnings)
-		})
-	}
-}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -107,7 +108,7 @@ func (s *Server) warnInsecure() {
 // warnExposed warns if the gRPC or REST port is reachable from other machines, and lacks TLS, authentication or both.
 func (s *Server) warnExposed() {
 	var exposed []string
-	for _, l := range []net.Listener{s.grpcListener, s.restListener} {
+	for _, l := range slices.Concat(s.grpcListeners, s.restListeners) {
 		if tcp, ok := l.Addr().(*net.TCPAddr); !ok || !tcp.IP.IsLoopback() {
 			exposed = append(exposed, l.Addr().String())
 		}

@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/http/pprof"
+	"net/netip"
 	"time"
 
 	"google.golang.org/grpc"
@@ -79,7 +81,7 @@ func tracing(t *telemetry.Tracing) step {
 // adminPages returns the optional pages of the admin port:
 //
 //	/metrics       for Prometheus
-//	/configz       the settings in force, without secrets, as JSON
+//	/configz       the settings in force, without secrets, as JSON; only on a loopback address
 //	/debug/pprof/  Go's profiles, except cmdline, which would show the flags
 func adminPages(cfg Config) map[string]http.HandlerFunc {
 	pages := make(map[string]http.HandlerFunc)
@@ -87,7 +89,14 @@ func adminPages(cfg Config) map[string]http.HandlerFunc {
 		pages["/metrics"] = cfg.Metrics.Handler().ServeHTTP
 	}
 	if cfg.Settings != nil {
-		pages["/configz"] = func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, cfg.Settings) }
+		pages["/configz"] = func(w http.ResponseWriter, r *http.Request) {
+			if !arrivedOnLoopback(r) {
+				writeStatus(w, newStatus(codes.PermissionDenied, "PERMISSION_DENIED",
+					"/configz answers only on a loopback address such as 127.0.0.1; use a port-forward, or run coordsvc config on the service's machine"))
+				return
+			}
+			writeJSON(w, http.StatusOK, cfg.Settings)
+		}
 	}
 	if !cfg.Pprof {
 		return pages
@@ -99,4 +108,15 @@ func adminPages(cfg Config) map[string]http.HandlerFunc {
 		pages["/debug/pprof/"+name] = pprof.Index
 	}
 	return pages
+}
+
+// arrivedOnLoopback reports whether the client has connected to a loopback address. The client's own address would prove
+// less, because the sidecar of a service mesh forwards everybody's calls from a loopback address.
+func arrivedOnLoopback(r *http.Request) bool {
+	local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if !ok {
+		return false
+	}
+	address, err := netip.ParseAddrPort(local.String())
+	return err == nil && address.Addr().IsLoopback()
 }

@@ -18,22 +18,24 @@ const canceledCallTimeout = 2 * time.Second
 // If a canceled call doesn't return within canceledCallTimeout, Run logs an error and stops waiting. A Server can run only
 // once.
 func (s *Server) Run(ctx context.Context) error {
-	if s.grpcListener == nil {
+	if s.grpcListeners == nil {
 		return errors.New("server: Run before Listen")
 	}
 	var serving sync.WaitGroup
-	failed := make(chan error, 3)
-	serve := func(name string, serve func(net.Listener) error, l net.Listener) {
-		serving.Go(func() {
-			if err := serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
-				failed <- fmt.Errorf("serving %s on %s: %w", name, l.Addr(), err)
-			}
-		})
+	failed := make(chan error, len(s.grpcListeners)+len(s.restListeners)+len(s.adminListeners))
+	serve := func(name string, serve func(net.Listener) error, listeners []net.Listener) {
+		for _, l := range listeners {
+			serving.Go(func() {
+				if err := serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
+					failed <- fmt.Errorf("serving %s on %s: %w", name, l.Addr(), err)
+				}
+			})
+		}
 	}
 	s.grpc = s.newGRPC()
-	serve("gRPC", s.grpc.Serve, s.grpcListener)
-	serve("REST", s.serveREST, s.restListener)
-	serve("the admin port", s.admin.Serve, s.adminListener)
+	serve("gRPC", s.grpc.Serve, s.grpcListeners)
+	serve("REST", s.serveREST, s.restListeners)
+	serve("the admin port", s.admin.Serve, s.adminListeners)
 
 	following, stopFollowing := context.WithCancel(context.Background())
 	serving.Go(func() { followReadiness(following, s.health, s.ready) })
@@ -53,7 +55,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 // serveREST serves HTTP/1.1, and HTTP/2 if TLS is on.
 func (s *Server) serveREST(l net.Listener) error {
-	if s.rest.TLSConfig == nil {
+	if !s.cfg.TLS.Enabled { // don't read s.rest.TLSConfig, which Serve sets for another listener
 		return s.rest.Serve(l)
 	}
 	return s.rest.ServeTLS(l, "", "") // TLSConfig provides the certificate

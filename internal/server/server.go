@@ -122,8 +122,8 @@ type Clusters interface {
 // DefaultConfig returns the default settings.
 func DefaultConfig() Config {
 	return Config{
-		GRPCAddress:      ":9090",
-		HTTPAddress:      ":8080",
+		GRPCAddress:      "localhost:9090",
+		HTTPAddress:      "localhost:8080",
 		AdminAddress:     ":8081",
 		MaxTimeout:       30 * time.Second,
 		MaxMessageBytes:  8 << 20,
@@ -187,7 +187,7 @@ type Server struct {
 	rest     *http.Server
 	admin    *http.Server
 
-	grpcListener, restListener, adminListener net.Listener
+	grpcListeners, restListeners, adminListeners []net.Listener // see listenAt
 }
 
 // drain holds the signals for the two stages of a shutdown. First, the server reports that it is not ready, but keeps
@@ -285,19 +285,21 @@ func (s *Server) Listen() error {
 	ports := []struct {
 		name, setting, address string
 		kind                   connlimit.Port
-		listener               *net.Listener
+		listeners              *[]net.Listener
 	}{
-		{"gRPC", "grpc.address", s.cfg.GRPCAddress, connlimit.GRPCPort, &s.grpcListener},
-		{"REST", "http.address", s.cfg.HTTPAddress, connlimit.RESTPort, &s.restListener},
-		{"admin", "admin.address", s.cfg.AdminAddress, connlimit.AdminPort, &s.adminListener},
+		{"gRPC", "grpc.address", s.cfg.GRPCAddress, connlimit.GRPCPort, &s.grpcListeners},
+		{"REST", "http.address", s.cfg.HTTPAddress, connlimit.RESTPort, &s.restListeners},
+		{"admin", "admin.address", s.cfg.AdminAddress, connlimit.AdminPort, &s.adminListeners},
 	}
 
 	for i, p := range ports {
-		l, err := listen("tcp", p.address)
+		listeners, err := listenAt(listen, p.address)
 		if err != nil {
 			for _, opened := range ports[:i] {
-				_ = (*opened.listener).Close()
-				*opened.listener = nil
+				for _, l := range *opened.listeners {
+					_ = l.Close()
+				}
+				*opened.listeners = nil
 			}
 			hint := ""
 			if errors.Is(err, syscall.EADDRINUSE) {
@@ -305,11 +307,15 @@ func (s *Server) Listen() error {
 			}
 			return fmt.Errorf("cannot listen for %s on %q (setting %s): %w%s", p.name, p.address, p.setting, err, hint)
 		}
-		*p.listener = s.conns.Listener(l, p.kind)
+		for _, l := range listeners {
+			*p.listeners = append(*p.listeners, s.conns.Listener(l, p.kind))
+		}
 	}
 
 	for _, p := range ports {
-		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
+		for _, l := range *p.listeners {
+			s.logger.Info("listening", "protocol", p.name, "address", l.Addr().String())
+		}
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
 	_, limit, fleetLimit := s.conns.Counts()
@@ -319,17 +325,17 @@ func (s *Server) Listen() error {
 }
 
 // GRPCAddr returns the address of the gRPC port, or nil before Listen.
-func (s *Server) GRPCAddr() net.Addr { return addr(s.grpcListener) }
+func (s *Server) GRPCAddr() net.Addr { return addr(s.grpcListeners) }
 
 // HTTPAddr returns the address of the REST port, or nil before Listen.
-func (s *Server) HTTPAddr() net.Addr { return addr(s.restListener) }
+func (s *Server) HTTPAddr() net.Addr { return addr(s.restListeners) }
 
 // AdminAddr returns the address of the admin port, or nil before Listen.
-func (s *Server) AdminAddr() net.Addr { return addr(s.adminListener) }
+func (s *Server) AdminAddr() net.Addr { return addr(s.adminListeners) }
 
-func addr(l net.Listener) net.Addr {
-	if l == nil {
+func addr(listeners []net.Listener) net.Addr {
+	if listeners == nil {
 		return nil
 	}
-	return l.Addr()
+	return listeners[0].Addr()
 }

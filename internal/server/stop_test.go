@@ -330,7 +330,7 @@ func TestOpenHealthAndReflectionStreamsDoNotDelayShutdown(t *testing.T) {
 
 func TestServerStopsWithAnErrorWhenAListenerFails(t *testing.T) {
 	r := start(t, &fakeService{})
-	require.NoError(t, r.restListener.Close())
+	require.NoError(t, r.restListeners[0].Close())
 	select {
 	case err := <-r.stopped:
 		require.ErrorContains(t, err, "serving REST on "+r.HTTPAddr().String())

@@ -121,6 +121,7 @@ func image(src *checkout, program *program) (v1.Image, error) {
 		RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User:         uid + ":" + uid,
+			Env:          []string{"COORDSVC_IN_IMAGE=true"}, // lets published ports reach the API
 			Entrypoint:   []string{"/coordsvc"},
 			Cmd:          []string{"serve"},
 			WorkingDir:   "/",

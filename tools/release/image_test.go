@@ -94,6 +94,10 @@ func requireConfig(t *testing.T, img v1.Image, src *checkout, target target, ver
 	require.Equal(t, target.String(), config.Platform().String())
 	require.Equal(t, src.time, config.Created.UTC())
 	require.Equal(t, "65532:65532", config.Config.User)
+	require.Equal(t, []string{"COORDSVC_IN_IMAGE=true"}, config.Config.Env)
+	containerfile, err := os.ReadFile("../../deploy/image/Containerfile")
+	require.NoError(t, err)
+	require.Contains(t, string(containerfile), "\nENV COORDSVC_IN_IMAGE=true\n")
 	require.Equal(t, []string{"/coordsvc"}, config.Config.Entrypoint)
 	require.Equal(t, []string{"serve"}, config.Config.Cmd)
 	require.Equal(t, []string{"CMD", "/coordsvc", "healthcheck"}, config.Config.Healthcheck.Test)
@@ -181,7 +185,10 @@ func requireRuns(t *testing.T, img v1.Image) {
 	require.NoError(t, err)
 	entrypoint, check := config.Config.Entrypoint, config.Config.Healthcheck.Test[1:]
 
+	requirePublishablePorts(t, root, config.Config)
+
 	env, rest := freePorts(t)
+	env = append(env, config.Config.Env...)
 	env = append(env, "COORDSVC_KAFKA_BROKERS="+startDemo(t, root, entrypoint[0]))
 	code, out := runInChroot(t, root, env, check...)
 	require.Equal(t, 1, code, "the health check must fail before the service starts: %s", out)
@@ -204,6 +211,18 @@ func requireRuns(t *testing.T, img v1.Image) {
 	service.stop(t)
 	code, _ = runInChroot(t, root, env, check...)
 	require.Equal(t, 1, code, "the health check must fail after the service has stopped")
+}
+
+// requirePublishablePorts checks that the image's API listens on all addresses, because "docker run -p" doesn't reach
+// loopback, and that a mounted file can change a port. It asks "coordsvc config", because the ports may be in use here.
+func requirePublishablePorts(t *testing.T, root string, image v1.Config) {
+	t.Helper()
+	mounted := file{"mounted.yaml", 0o644, []byte("kafka: {brokers: '127.0.0.1:1'}\nhttp: {address: 8000}")}
+	require.NoError(t, mounted.write(root))
+	code, out := runInChroot(t, root, image.Env, image.Entrypoint[0], "config", "--config=/mounted.yaml")
+	require.Zero(t, code, out)
+	require.Regexp(t, `(?m)^grpc.address +:9090 +default$`, out)
+	require.Regexp(t, `(?m)^http.address +:8000 +file `, out)
 }
 
 // readLayout unpacks an OCI image archive, and returns the one image index that it contains.

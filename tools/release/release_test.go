@@ -371,6 +371,15 @@ func requireUnit(t *testing.T, root string) {
 		require.Greater(t, stop, drain+3*time.Second, "flushing the last traces may take three more seconds")
 	})
 
+	t.Run("the packaged settings keep the API on this machine", func(t *testing.T) {
+		env := []string{directive(t, string(text), "Environment")}
+		args := append([]string{command[0], "config", "--kafka-brokers=127.0.0.1:1"}, command[2:]...)
+		code, out := runInChroot(t, root, env, args...)
+		require.Zero(t, code, out)
+		require.Regexp(t, `(?m)^grpc.address +localhost:9090 `, out)
+		require.Regexp(t, `(?m)^http.address +localhost:8080 `, out)
+	})
+
 	t.Run("systemd restarts coordsvc even after a clean exit, as on SIGHUP", func(t *testing.T) {
 		require.Equal(t, "always", directive(t, string(text), "Restart"))
 	})

@@ -1,0 +1,33 @@
+package server
+
+import (
+	"errors"
+	"net"
+	"syscall"
+)
+
+// listenAt opens the listeners of one port. For the host localhost, these are both loopback addresses, because clients
+// resolve that name to either one, and some don't try the other. net.Listen would open only 127.0.0.1.
+func listenAt(listen func(network, address string) (net.Listener, error), address string) ([]net.Listener, error) {
+	host, port, _ := net.SplitHostPort(address)
+	if host == "localhost" {
+		address = net.JoinHostPort("127.0.0.1", port)
+	}
+	first, err := listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if host != "localhost" || port == "0" { // a port that is free on one address may be taken on the other
+		return []net.Listener{first}, nil
+	}
+
+	second, err := listen("tcp", net.JoinHostPort("::1", port))
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE): // some callers would reach the other program, and send it their tokens
+		_ = first.Close()
+		return nil, err
+	case err != nil: // the machine has no IPv6
+		return []net.Listener{first}, nil
+	}
+	return []net.Listener{first, second}, nil
+}
