@@ -214,7 +214,8 @@ func grpcurlCommand() string {
 
 // dialable returns an address at which this machine can reach the listener, such as 127.0.0.1:8080 for 0.0.0.0:8080.
 func dialable(listening net.Addr) string {
-	address, err := localAddress(listening.String())
+	// A listener on [::] accepts IPv4 too, and Docker may publish the port only for IPv4.
+	address, err := localAddress(strings.TrimPrefix(listening.String(), "[::]"))
 	if err != nil {
 		return listening.String()
 	}
