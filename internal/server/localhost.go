@@ -22,12 +22,12 @@ func listenAt(listen func(network, address string) (net.Listener, error), addres
 	}
 
 	second, err := listen("tcp", net.JoinHostPort("::1", port))
-	switch {
-	case errors.Is(err, syscall.EADDRINUSE): // some callers would reach the other program, and send it their tokens
+	if err == nil {
+		return []net.Listener{first, second}, nil
+	}
+	if errors.Is(err, syscall.EADDRINUSE) { // some callers would reach the other program instead
 		_ = first.Close()
 		return nil, err
-	case err != nil: // the machine has no IPv6
-		return []net.Listener{first}, nil
 	}
-	return []net.Listener{first, second}, nil
+	return []net.Listener{first}, nil // the machine has no IPv6
 }
