@@ -205,12 +205,12 @@ func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
 		`kafka: {brokers: [a:9092], proxy: "a:1080", address-map: "a:1=b:2", tls: {crl-file: ""}}`,
-		`kafka: {brokers: [a:9092], proxy: "SOCKS5H://u:p%40@[::1]:1080/", address-map: ["a:1 = b:2,a:1=b:2", "[::1]:1=[::1]:3"]}`,
-		`kafka: {brokers: [a:9092], proxy: " 'u:p@a:1080'\n", address-map: "[\"a:1=b:2\", \"[::1]:1=c:3\"]\n"}`,
-		`kafka: {brokers: [a:9092], proxy: "", address-map: "a:1=b:2,\nc:1=d:2\n", sasl: {mechanism: PLAIN, username: "a\n", password-file: /a}}`,
+		`kafka: {brokers: [a:9092], proxy: "SOCKS5H://u%40@[::1]:1080/", address-map: ["a:1 = b:2,a:1=b:2", "[::1]:1=[::1]:3"]}`,
+		`kafka: {brokers: [a:9092], proxy: " 'u:@a:1080'\n", address-map: "[\"a:1=b:2\", \"[::1]:1=c:3\"]\n"}`,
+		`kafka: {brokers: [a:9092], proxy: "", address-map: "a:1=b:2,\nc:1=d:2\n", tls: {enabled: false}, sasl: {mechanism: PLAIN, username: "a\n", password-file: /a}}`,
 		// This config is valid because cluster "a" ignores the shared settings that don't apply to it, such as a CRL file
 		// without TLS.
-		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
+		`{kafka: {tls: {enabled: false, crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
 	}
 
 	// Build large valid configs. Start from each base config, try adding every setting that coordsvc has, and keep the

@@ -162,7 +162,7 @@ func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") {
 					args = valuesArgs(t, block)
 				}
-				if strings.HasPrefix(block, "configFrom:") {
+				if strings.Contains(block, "kafkaBrokers:") {
 					args = append(args, "--set", "config.kafka.brokers=null", "--set", "config.kafka.sasl.username=null")
 				}
 
