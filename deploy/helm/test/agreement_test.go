@@ -89,7 +89,9 @@ var bases = []string{
 	withSASL(`mechanism: GSSAPI, kerberos: {keytab-file: /a, config-file: /b}`),
 }
 
-func withSASL(settings string) string { return "kafka: {brokers: [a:9092], sasl: {" + settings + "}}" }
+func withSASL(settings string) string {
+	return "kafka: {brokers: [a:9092], tls: {enabled: false}, sasl: {" + settings + "}}"
+}
 
 func withOAuth(login string) string {
 	return withSASL(`mechanism: OAUTHBEARER, oauth: {token-endpoint-url: "https://a", client-id: a, ` + login + "}")
@@ -98,6 +100,10 @@ func withOAuth(login string) string {
 // filesWithSettings lists the settings that point to a file with more coordsvc settings. The chart can't read such a file,
 // so it can't validate the file's contents.
 var filesWithSettings = []string{"kafka.properties-file", "kafka.sasl.jaas-file"}
+
+// removalsLeftToThePod lists the settings that coordsvc refuses to go without if that would leak a password or admit
+// everybody. The chart doesn't repeat these rules. The tests in access_test.go check that it passes these settings on unchanged.
+var removalsLeftToThePod = []string{"kafka.tls.enabled", "auth.allowed-subjects", "auth.token-file", "auth.policy-file", "auth.oidc.issuer"}
 
 // tableSettings returns the settings that the chart must validate in the same way as coordsvc.
 func tableSettings() []*config.Setting {
@@ -135,6 +141,9 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 	fits := slices.IndexFunc(cases, func(settings string) bool { return service.mistakes(t, settings) == nil })
 	if fits >= 0 && s.Type() != "boolean" {
 		cases = append(cases, with(t, bases[fits], s.Path, invalidValue(s)))
+	}
+	if slices.Contains(removalsLeftToThePod, s.Path) {
+		return cases
 	}
 	for _, base := range bases {
 		if strings.Contains(base, s.Path[strings.LastIndex(s.Path, ".")+1:]+":") {

@@ -180,6 +180,20 @@ func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 	}
 }
 
+// Each of the two ways in the first steps must work as a whole values file.
+func TestFirstStepsInDocsAdmitAnotherNamespace(t *testing.T) {
+	_, values := documented(t, "yaml")
+	ways := values["Let other namespaces call the API"]
+	require.Len(t, ways, 2)
+
+	listed := checkDocumented(t, render(t, helms["Helm 4"], "coordsvc", valuesArgs(t, ways[0])...))
+	requirePeers(t, listed, ownNamespaceAndOrders, ownNamespaceAndOrders)
+
+	tokens := checkDocumented(t, render(t, helms["Helm 4"], "coordsvc", valuesArgs(t, ways[1])...))
+	requirePeers(t, tokens, anybody, anybody)
+	require.NotEmpty(t, settingsOf(t, tokens, one[*appsv1.Deployment](t, tokens)).Auth.TokenFile)
+}
+
 // coordsvc serves only at the root path, so the Ingress must strip the prefix. This test applies the documented rewrite
 // rule as ingress-nginx would.
 func TestIngressExampleInDocsStripsThePathPrefix(t *testing.T) {

@@ -53,6 +53,9 @@ var (
 	resolved  = regexp.MustCompile(`dns:///([^.]+)\.kafka-tools\.svc:(\d+)`)
 )
 
+// suggestedValues matches the values that the notes print for admitting another namespace.
+var suggestedValues = regexp.MustCompile(`(?m)^networkPolicy:\n(  .*\n)+`)
+
 func TestInstallNotesWarnAboutAShortGracePeriod(t *testing.T) {
 	const warning = "terminationGracePeriodSeconds is below 45"
 	require.Contains(t, notes(t, "--values", valuesFiles(t)["plain"], "--set", "terminationGracePeriodSeconds=30"), warning)
@@ -246,7 +249,7 @@ func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]b
 	}
 
 	script := "set -e\n"
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(suggestedValues.ReplaceAllString(text, "")) {
 		command, _ := strings.CutPrefix(line, "  ")
 		switch word, _, _ := strings.Cut(command, " "); {
 		case !strings.HasPrefix(line, "  "), word == "", word == "REST", word == "gRPC": // not a command

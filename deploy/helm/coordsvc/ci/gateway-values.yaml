@@ -1,6 +1,9 @@
 config:
   kafka:
     brokers: [kafka-0:9092]
+secrets:
+  tokens:
+    name: coordsvc-callers
 gateway:
   httpRoute:
     enabled: true

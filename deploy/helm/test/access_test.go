@@ -1,0 +1,184 @@
+package test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+)
+
+// These are the peers of a NetworkPolicy rule, as JSON.
+const (
+	anybody               = `null`
+	ownNamespace          = `[{"podSelector": {}}]`
+	ownNamespaceAndOrders = `[{"podSelector": {}}, {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "orders"}}}]`
+	ownNamespaceAndRange  = `[{"podSelector": {}}, {"ipBlock": {"cidr": "10.0.0.0/8"}}]`
+	allNamespaces         = `[{"namespaceSelector": {}}]`
+	allPodsAndAddresses   = `[{"namespaceSelector": {}}, {"ipBlock": {"cidr": "0.0.0.0/0"}}, {"ipBlock": {"cidr": "::/0"}}]`
+)
+
+// These values publish the API.
+const (
+	restIngress  = "ingress: {http: {enabled: true, hosts: [a.example]}}\n"
+	grpcIngress  = "ingress: {grpc: {enabled: true, hosts: [a.example]}}\n"
+	restRoute    = "gateway: {httpRoute: {enabled: true, parentRefs: [{name: a}]}}\n"
+	grpcRoute    = "gateway: {grpcRoute: {enabled: true, parentRefs: [{name: a}]}}\n"
+	nodePort     = "service: {type: NodePort}\n"
+	loadBalancer = "service: {type: LoadBalancer}\n"
+	sourceRanges = "service: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8]}\n"
+)
+
+// requirePeers checks who may connect to the gRPC and REST ports, and that the admin port stays open for Prometheus and
+// "helm test".
+func requirePeers(t *testing.T, objects []object, grpc, rest string) {
+	t.Helper()
+	want := map[string]string{"grpc": grpc, "http": rest, "admin": anybody}
+	rules := one[*networkingv1.NetworkPolicy](t, objects).Spec.Ingress
+	require.Len(t, rules, len(want))
+	for _, rule := range rules {
+		port := rule.Ports[0].Port.StrVal
+		peers, err := json.Marshal(rule.From)
+		require.NoError(t, err)
+		require.JSONEq(t, want[port], string(peers), port)
+	}
+}
+
+// plainWith returns the Helm flags for the smallest example values file, with more values on top.
+func plainWith(t *testing.T, values ...string) []string {
+	t.Helper()
+	args := []string{"--values", valuesFiles(t)["plain"]}
+	for _, more := range values {
+		args = append(args, valuesArgs(t, more)...)
+	}
+	return args
+}
+
+func TestNetworkPolicyAdmitsStrangersOnlyWithAuthenticationOrAList(t *testing.T) {
+	const certificates = "config: {tls: {enabled: true, client-auth: Required}}\nsecrets: {serverTLS: {name: a}, clientCA: {name: a}}"
+	for name, c := range map[string]struct{ values, grpc, rest string }{
+		"defaults":              {"", ownNamespace, ownNamespace},
+		"only TLS":              {"config: {tls: {enabled: true, client-auth: 'off'}}\nsecrets: {serverTLS: {name: a}}", ownNamespace, ownNamespace},
+		"blank token file":      {`config: {auth: {token-file: " "}}`, ownNamespace, ownNamespace},
+		"list for REST":         {restIngress + "networkPolicy: {httpFrom: [{namespaceSelector: {}}]}", ownNamespace, allNamespaces},
+		"list for gRPC":         {grpcRoute + "networkPolicy: {grpcFrom: [{namespaceSelector: {}}]}", allNamespaces, ownNamespace},
+		"source ranges":         {sourceRanges, ownNamespaceAndRange, ownNamespaceAndRange},
+		"tokens from a Secret":  {restIngress + "secrets: {tokens: {name: a}}", anybody, anybody},
+		"tokens from a file":    {nodePort + "config: {auth: {token-file: /a}}", anybody, anybody},
+		"issuer":                {sourceRanges + `config: {auth: {oidc: {issuer: "https://a", audience: a}}}`, anybody, anybody},
+		"client certificates":   {loadBalancer + certificates, anybody, anybody},
+		"both tokens and peers": {"secrets: {tokens: {name: a}}\nnetworkPolicy: {httpFrom: [{podSelector: {}}]}", anybody, ownNamespace},
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				objects := decode(t, render(t, program, "release", plainWith(t, c.values)...))
+				requirePeers(t, objects, c.grpc, c.rest)
+			})
+		}
+	}
+}
+
+// The error must name the value that publishes the API, and end with a line of values that the chart then accepts.
+func TestChartRefusesToPublishAnOpenAPIUntilTheUserAcceptsTheRisk(t *testing.T) {
+	for name, c := range map[string]struct{ values, key, grpc, rest string }{
+		"REST Ingress":               {restIngress, "ingress.http.enabled", ownNamespace, allPodsAndAddresses},
+		"gRPC Ingress":               {grpcIngress, "ingress.grpc.enabled", allPodsAndAddresses, ownNamespace},
+		"HTTPRoute":                  {restRoute, "gateway.httpRoute.enabled", ownNamespace, allPodsAndAddresses},
+		"GRPCRoute":                  {grpcRoute, "gateway.grpcRoute.enabled", allPodsAndAddresses, ownNamespace},
+		"NodePort":                   {nodePort, "service.type", allPodsAndAddresses, allPodsAndAddresses},
+		"LoadBalancer":               {loadBalancer, "service.type", allPodsAndAddresses, allPodsAndAddresses},
+		"no NetworkPolicy":           {restIngress + "networkPolicy: {enabled: false}", "ingress.http.enabled", ownNamespace, allPodsAndAddresses},
+		"list for the other port":    {loadBalancer + "networkPolicy: {grpcFrom: [{podSelector: {}}]}", "service.type", ownNamespace, allPodsAndAddresses},
+		"route beside source ranges": {sourceRanges + restRoute, "gateway.httpRoute.enabled", ownNamespaceAndRange, allPodsAndAddresses},
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				_, errs, err := helm(program, slices.Concat([]string{"template", "release", chart}, plainWith(t, c.values))...)
+				require.Error(t, err)
+				require.Contains(t, errs, "- "+c.key+": would publish the API without authentication")
+
+				_, advice, found := strings.Cut(errs, "admit everybody, set ")
+				require.True(t, found, errs)
+				line, _, _ := strings.Cut(advice, "\n")
+				objects := decode(t, render(t, program, "release", plainWith(t, c.values, line)...))
+				requirePeers(t, objects, c.grpc, c.rest)
+			})
+		}
+	}
+}
+
+func TestPublishingNeedsNoNetworkPolicyWithAuthenticationOrSourceRanges(t *testing.T) {
+	for _, values := range []string{sourceRanges, restIngress + "secrets: {tokens: {name: a}}"} {
+		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values, "networkPolicy: {enabled: false}")...))
+		require.Empty(t, all[*networkingv1.NetworkPolicy](objects))
+	}
+}
+
+func TestInstallNotesPrintTheValuesThatAdmitAnotherNamespace(t *testing.T) {
+	text := notes(t, plainWith(t)...)
+	require.Contains(t, text, "opens gRPC and REST only to the namespace kafka-tools.")
+	objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, suggestedValues.FindString(text))...))
+	requirePeers(t, objects, ownNamespaceAndOrders, ownNamespaceAndOrders)
+
+	text = notes(t, plainWith(t, "networkPolicy: {httpFrom: [{namespaceSelector: {}}]}")...)
+	require.Contains(t, text, "opens gRPC only to")
+	require.NotContains(t, text, "httpFrom", "the suggested values would replace the user's list")
+
+	for _, values := range []string{"secrets: {tokens: {name: a}}", "networkPolicy: {enabled: false}"} {
+		require.NotContains(t, notes(t, plainWith(t, values)...), "only to the namespace")
+	}
+}
+
+// Without authentication, coordsvc listens only on loopback unless its settings have the addresses.
+func TestChartAlwaysSetsTheAddressesOfTheAPI(t *testing.T) {
+	for values, want := range map[string]string{
+		"":                                 ":9090",
+		"config: {grpc: null}":             ":9090",
+		"config: {grpc: {address: null}}":  ":9090",
+		"config: {grpc: {address: 50051}}": ":50051",
+		`{config: {grpc: {address: "127.0.0.1:9090"}}, extraContainers: [{name: proxy, image: a}]}`: "127.0.0.1:9090",
+	} {
+		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values)...))
+		loaded := settingsOf(t, objects, one[*appsv1.Deployment](t, objects))
+		require.Equal(t, want, loaded.GRPC.Address, values)
+		require.Equal(t, ":8080", loaded.HTTP.Address, values)
+		require.Equal(t, config.SourceFile, loaded.Origin("grpc.address").Source, values)
+		require.Equal(t, config.SourceFile, loaded.Origin("http.address").Source, values)
+	}
+}
+
+// coordsvc tells a setting that is false or empty from one that is missing. kafka.tls.enabled: false allows a password
+// without TLS, and an emptied access setting stops the service. So the chart must neither add nor drop such settings.
+func TestChartPassesOnSettingsThatAcceptARiskOrAreEmptied(t *testing.T) {
+	const login = "sasl: {mechanism: PLAIN, username: a, password-file: /a}"
+	for name, settings := range map[string]string{
+		"nothing about TLS":   `kafka: {brokers: [a:1], ` + login + `}`,
+		"TLS is off":          `kafka: {brokers: [a:1], tls: {enabled: false}, ` + login + `}`,
+		"protocol prefix":     `kafka: {brokers: ["SASL_PLAINTEXT://a:1"], ` + login + `}`,
+		"TLS of one cluster":  `kafka: {brokers: [a:1], tls: {enabled: true}}, clusters: {eu: {brokers: [b:1], tls: {enabled: false}, ` + login + `}}`,
+		"empty access values": `kafka: {brokers: [a:1]}, auth: {token-file: "", policy-file: "", oidc: {issuer: ""}}`,
+		"blank access values": `kafka: {brokers: [a:1]}, auth: {token-file: null, policy-file: null, allowed-subjects: null, oidc: {issuer: null}}`,
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				objects := decode(t, render(t, program, "release", valuesArgs(t, "config: {"+settings+"}")...))
+				var want, got map[string]any
+				require.NoError(t, yaml.Unmarshal([]byte("{"+settings+"}"), &want))
+				require.NoError(t, yaml.Unmarshal([]byte(one[*corev1.ConfigMap](t, objects).Data["coordsvc.yaml"]), &got))
+				for _, section := range []string{"kafka", "clusters", "auth"} {
+					require.Equal(t, want[section], got[section], section)
+				}
+			})
+		}
+	}
+}
