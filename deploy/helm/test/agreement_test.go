@@ -119,9 +119,12 @@ func validValue(s *config.Setting) any {
 	case s.Example != "":
 		return s.Example
 	default:
-		return s.Default
+		return defaultInAPod(s)
 	}
 }
+
+// defaultInAPod returns the default of a setting in the chart, whose ports listen on all interfaces.
+func defaultInAPod(s *config.Setting) string { return strings.TrimPrefix(s.Default, "localhost") }
 
 // invalidValue returns a value above the setting's maximum, or a string with a tab if the setting has no maximum.
 func invalidValue(s *config.Setting) string {

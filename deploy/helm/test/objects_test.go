@@ -399,7 +399,7 @@ var settingWithDefault = regexp.MustCompile(`"([a-z]+\.[-.a-z]+)" "([^"]+)"`)
 func TestHelmTemplatesUseTheSameSettingNamesAndDefaultsAsCoordsvc(t *testing.T) {
 	defaults := map[string]string{}
 	for s := range config.All() {
-		defaults[s.Path] = s.Default
+		defaults[s.Path] = defaultInAPod(s)
 	}
 	var files []string
 	require.NoError(t, filepath.WalkDir(chart+"/templates", func(path string, entry os.DirEntry, err error) error {
