@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"sync"
 )
 
 const (
@@ -23,17 +24,26 @@ var (
 	ErrTooMuch  = fmt.Errorf("is larger than %d MiB together with the files before it", MaxTotalSize>>20)
 )
 
-// Read returns the content of a regular file of at most MaxFileSize bytes. Its errors do not
+// regularPaths holds the paths at which [Read] has found a regular file. If a pipe takes the place of such a file, Read
+// refuses it, because a reload must not wait for a writer.
+var regularPaths sync.Map
+
+// Read returns the content of a regular file or a pipe (see [Open]) of at most MaxFileSize bytes. Its errors do not
 // contain the path.
 func Read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, withoutPath(err)
 	}
-	if !info.Mode().IsRegular() { // opening a pipe could block forever
+	_, wasRegular := regularPaths.Load(path)
+	switch {
+	case info.Mode().IsRegular():
+		regularPaths.Store(path, true)
+	case wasRegular, !isPipe(info):
 		return nil, errors.New("is not a file")
 	}
-	file, err := os.Open(path)
+
+	file, err := Open(path)
 	if err != nil {
 		return nil, withoutPath(err)
 	}

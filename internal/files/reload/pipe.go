@@ -1,0 +1,98 @@
+package reload
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// This file reads pipes, such as <(COMMAND) or /dev/stdin. A pipe gives its content only once, but several settings and
+// clusters may name it, and each reload reads it again. So the process keeps the content.
+
+const (
+	// writerWait is how long a named pipe may be without a writer. The writer may start a moment later than coordsvc.
+	writerWait = 5 * time.Second
+	pipePoll   = 10 * time.Millisecond
+)
+
+var errNoWriter = fmt.Errorf("it is not a file but a named pipe, and no program wrote to it within %s", writerWait)
+
+// A drainedPipe holds the result of reading a pipe.
+type drainedPipe struct {
+	info    fs.FileInfo // identifies the pipe, which can have several paths, such as /dev/stdin and /dev/fd/0
+	content []byte
+	err     error
+}
+
+var (
+	pipesMu sync.Mutex
+	pipes   []drainedPipe
+)
+
+// Open is like [os.Open], but a pipe has the same content each time that it is opened, and a named pipe without a writer
+// causes an error instead of blocking forever. The content of a pipe is cut off after MaxTotalSize bytes.
+func Open(path string) (io.ReadCloser, error) {
+	info, err := os.Stat(path)
+	if err != nil || !isPipe(info) {
+		return os.Open(path)
+	}
+
+	pipe := drainOnce(path, info)
+	if pipe.err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: pipe.err}
+	}
+	return io.NopCloser(bytes.NewReader(pipe.content)), nil
+}
+
+func isPipe(info fs.FileInfo) bool { return info.Mode()&fs.ModeNamedPipe != 0 }
+
+func drainOnce(path string, info fs.FileInfo) drainedPipe {
+	pipesMu.Lock()
+	defer pipesMu.Unlock()
+	for _, pipe := range pipes {
+		if os.SameFile(pipe.info, info) {
+			return pipe
+		}
+	}
+
+	content, err := drain(path)
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		err = failed.Err // another caller may know the pipe by another path
+	}
+	pipe := drainedPipe{info, content, err}
+	pipes = append(pipes, pipe)
+	return pipe
+}
+
+// drain reads a pipe until its writer closes it. That has no time limit, because the writer may be asking for a passphrase.
+func drain(path string) ([]byte, error) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening waits for a writer
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	// The writer of an inherited pipe was there before coordsvc started, so it isn't worth waiting for another one.
+	isInherited := path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+	deadline := time.Now().Add(writerWait)
+	limited := io.LimitReader(file, MaxTotalSize)
+	var content bytes.Buffer
+	for {
+		_, err := content.ReadFrom(limited)
+		switch {
+		case errors.Is(err, syscall.EAGAIN): // on macOS, Go doesn't wait for a slow writer
+		case err != nil, content.Len() > 0, isInherited:
+			return content.Bytes(), err
+		case time.Now().After(deadline):
+			return nil, errNoWriter
+		}
+		time.Sleep(pipePoll)
+	}
+}
