@@ -149,7 +149,7 @@ const maxFileBytes = 4 << 20
 // readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, because a user
 // may have given the secret itself instead of a path.
 func readFile(path string) (content []byte, err error) {
-	file, err := os.Open(path)
+	file, err := reload.Open(path)
 	if err == nil {
 		defer file.Close()
 		content, err = io.ReadAll(io.LimitReader(file, maxFileBytes+1))
