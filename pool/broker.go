@@ -108,10 +108,13 @@ func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 		b.membership.noteFailedDial()
 	}
 	kind := KindOf(err)
-	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked
+	if IsLoginOutage(err) || errors.Is(err, ErrLoginPaused) { // retry soon, because another dial can't lock an account
 		kind = Unreachable
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
+	if errors.Is(err, kafkaconn.ErrTooManyLogins) {
+		b.health.noDialUntil = now.Add(jittered(loginRatePause))
+	}
 	b.logConnectFailure("cannot connect to the broker", c.forLog(b, err), now)
 	b.logCertificate(err, now)
 }

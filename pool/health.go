@@ -16,7 +16,9 @@ import (
 //	a dial failed                             no dial                      after 0.1 s, 0.2 s, ... 1 s
 //	- with the kind [TLSFailed]               no dial                      after 1 s, 2 s, 4 s, 5 s
 //	- with the kind [SASLFailed], unless it   no dial                      after 1 s, 2 s, ... 30 s
-//	  is a [LoginOutageError]
+//	  is a [LoginOutageError] or
+//	  [ErrLoginPaused]
+//	- at Amazon MSK's limit on logins         no dial                      after 1.25 s
 //	- and no other connection is open         avoided                      a dial succeeds, and the broker has
 //	                                                                         worked (see [Contact.Worked])
 //	it closed a connection instead of         not avoided: the pool        the next dial decides
@@ -56,6 +58,9 @@ const (
 	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it. The pool
 	// uses lateAfter or half of the request timeout, whichever is shorter.
 	lateAfter = 500 * time.Millisecond
+	// loginRatePause is the wait after a broker has reached Amazon MSK's limit on logins per second. Amazon advises at least
+	// a second, and jitter may take off 20%.
+	loginRatePause = 1250 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
 	// shunExemptionPeriod is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// A LoginOutageError says that the service that issues the credentials is unreachable or overloaded. Nobody has
-// refused the credentials, so the login may succeed at any moment.
+// A LoginOutageError says that the service that issues the credentials is unreachable or overloaded, or that the
+// broker limits the rate of logins. Nobody has refused the credentials, so the login may succeed at any moment.
 type LoginOutageError struct {
 	// Service names the unavailable service as it would appear in a sentence, such as "the KDC".
 	Service string
@@ -18,6 +18,9 @@ func (e *LoginOutageError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the cause.
 func (e *LoginOutageError) Unwrap() error { return e.Err }
+
+// ErrTooManyLogins means that an Amazon MSK broker has reached its limit on IAM logins per second.
+var ErrTooManyLogins = errors.New(`the broker has reached its limit on IAM logins per second ("Too many connects")`)
 
 // IsLoginOutage reports whether err's chain has a [LoginOutageError].
 func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError)) }
