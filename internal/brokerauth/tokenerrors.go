@@ -67,7 +67,7 @@ func isOutage(err error) bool {
 	switch refused.ErrorCode {
 	case "server_error", "temporarily_unavailable":
 		return true
-	case invalidClient, "invalid_grant", "invalid_scope", "unauthorized_client", "unsupported_grant_type":
+	case invalidClient, invalidGrant, "invalid_scope", "unauthorized_client", "unsupported_grant_type":
 		return false
 	default:
 		return outage.InStatus(refused.Response.StatusCode)
