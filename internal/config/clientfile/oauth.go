@@ -19,6 +19,8 @@ const (
 
 	oauth     = "kafka.sasl.oauth."
 	tokenFile = "kafka.sasl.token-file"
+
+	assertionFile = "sasl.oauthbearer.assertion.file"
 )
 
 // token translates an OAUTHBEARER login. The options that begin with "oauth." belong to Strimzi's OAuth library.
@@ -26,9 +28,7 @@ func (t *translator) token() {
 	t.activePrefixes = append(t.activePrefixes, tokenPrefixes...)
 	t.refuseClasses([]string{tokenPackage + "OAuthBearerLoginCallbackHandler", tokenPackage + "secured.OAuthBearerLoginCallbackHandler", strimziHandler}, loginHandler)
 	t.refuseClasses([]string{tokenPackage + "internals.OAuthBearerRefreshingLogin", tokenClientHandler}, loginClass, clientHandler)
-	if e, ok := t.find("sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.private.key.file"); ok {
-		t.fail(e, "a signed assertion is not supported; use a client secret")
-	}
+	t.refuseUnsupportedAssertion()
 	t.jaas(tokenModule)
 	t.useVariables()
 	if unsigned := t.withPrefix(option("unsecuredLogin")); unsigned != nil {
@@ -38,6 +38,38 @@ func (t *translator) token() {
 		t.tokenEndpoint()
 	}
 	t.extensions()
+}
+
+// refuseUnsupportedAssertion records a mistake if the file has an assertion that coordsvc would have to sign, or that is the
+// grant itself instead of the client's credential.
+func (t *translator) refuseUnsupportedAssertion() {
+	const keyFile = "sasl.oauthbearer.assertion.private.key.file"
+	isGrant := strings.HasSuffix(t.entries["sasl.oauthbearer.grant.type"].value, "jwt-bearer") ||
+		strings.HasSuffix(t.entries["sasl.oauthbearer.jwt.retriever.class"].value, "JwtBearerJwtRetriever")
+
+	switch {
+	case t.has(assertionFile) && isGrant:
+		t.fail(t.entries[assertionFile], "the jwt-bearer grant is not supported; use the client credentials grant, with this file or a client secret")
+	case t.has(keyFile) && !t.has(assertionFile):
+		t.fail(t.entries[keyFile], "coordsvc cannot sign an assertion; use a client secret, or put a signed assertion into "+assertionFile)
+	}
+}
+
+// clientCredential translates the client's secret or the assertion file of Kafka's client, and reports whether it found
+// either. Kafka's client prefers the assertion (KIP-1258), whereas Strimzi's library doesn't read that config.
+func (t *translator) clientCredential() bool {
+	secretNames := t.orderedNames("oauth.client.secret", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret", option("clientSecret"))
+	if t.isStrimzi() || !t.setLocation(oauth+"client-assertion-file", assertionFile) {
+		return t.setInline(oauth+"client-secret-file", secretNames...)
+	}
+
+	for _, name := range secretNames {
+		if t.has(name) {
+			t.used[name] = true
+			t.warn(t.entries[name], "coordsvc ignores it, because "+assertionFile+" takes precedence")
+		}
+	}
+	return true
 }
 
 func (t *translator) tokenEndpoint() {
@@ -53,8 +85,7 @@ func (t *translator) tokenEndpoint() {
 		t.set(oauth+"token-endpoint-url", e.value, e)
 	}
 	t.setValue(oauth+"client-id", t.orderedNames("oauth.client.id", "sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id", option("clientId"))...)
-	hasSecret := t.setInline(oauth+"client-secret-file",
-		t.orderedNames("oauth.client.secret", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret", option("clientSecret"))...)
+	hasCredential := t.clientCredential()
 	t.setValue(oauth+"scope", t.orderedNames("oauth.scope", "sasl.oauthbearer.scope", option("scope"))...)
 	t.setValue(oauth+"audience", option("oauth.audience"))
 	t.endpointCAs()
@@ -66,7 +97,7 @@ func (t *translator) tokenEndpoint() {
 	case t.has(username) && t.has(password):
 		t.setValue(oauth+"username", username)
 		t.setInline(oauth+"password-file", password)
-	case !hasSecret:
+	case !hasCredential:
 		t.setStrimziToken(oauth+"client-assertion-file", "oauth.client.assertion")
 	}
 }
