@@ -82,6 +82,8 @@ func drain(path string) ([]byte, error) {
 	// The writer of an inherited pipe was there before coordsvc started, so it isn't worth waiting for another one.
 	isInherited := path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
 	deadline := time.Now().Add(writerWait)
+	poll := time.NewTicker(pipePoll) // no portable call waits for a writer with a timeout
+	defer poll.Stop()
 	limited := io.LimitReader(file, MaxTotalSize)
 	var content bytes.Buffer
 	for {
@@ -93,6 +95,6 @@ func drain(path string) ([]byte, error) {
 		case time.Now().After(deadline):
 			return nil, errNoWriter
 		}
-		time.Sleep(pipePoll)
+		<-poll.C
 	}
 }
