@@ -173,9 +173,9 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	return nil
 }
 
-// settingsYAML writes the entries as a settings file. Secrets, settings without a value and the API's default addresses
-// are commented out. Strings are quoted with strconv.Quote, whose output is valid YAML and has no raw control characters
-// or bidirectional marks.
+// settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out, and so are
+// the defaults that would accept a risk if a file repeated them. Strings are quoted with strconv.Quote, whose output is
+// valid YAML and has no raw control characters or bidirectional marks.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
 	var groups []string // the YAML keys under which the previous setting was nested
@@ -188,6 +188,9 @@ func settingsYAML(w io.Writer, entries []config.Entry) error {
 		}
 		if e.IsDerivedDefault() {
 			comment, origin = "# ", "the default depends on authentication"
+		}
+		if e.Path == "kafka.tls.enabled" && e.Origin.Source == config.SourceDefault {
+			comment, origin = "# ", "default; writing false here allows unencrypted logins"
 		}
 		value := strconv.Quote(e.Value)
 		if e.Type() == "boolean" || e.Type() == "integer" || e.Type() == "number" || e.Type() == "duration" {

@@ -95,3 +95,15 @@ func TestDiscoveredBrokerGetsASecretWithoutTLSOnlyIfTheUserSaysSo(t *testing.T) 
 		})
 	}
 }
+
+func TestSavedSettingsAllowUnencryptedLoginsOnlyIfTheOriginalDid(t *testing.T) {
+	const login = " --kafka-sasl-mechanism=PLAIN --kafka-sasl-username=app --kafka-sasl-password-file="
+	for prefix, want := range map[string]int{"": exitUsage, "SASL_PLAINTEXT://": exitOK} {
+		flags := " --kafka-brokers=" + prefix + remoteBroker + login + testenv.File(t, "password", "hunter2")
+		saved := commandLine{args: strings.Fields("config -o yaml" + flags)}.run(t)
+		require.Equal(t, want, saved.code, saved)
+
+		got := commandLine{args: []string{"config", "--config=" + testenv.File(t, "file", saved.out)}}.run(t)
+		require.Equal(t, want, got.code, got)
+	}
+}
