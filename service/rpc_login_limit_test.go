@@ -111,6 +111,6 @@ func TestNewCredentialIsUsedAtOnceAfterAPausedLogin(t *testing.T) {
 		for _, stub := range r.stubs {
 			stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"token": "alice"}})
 		}
-		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismOAuthBearer, Credential: token}
+		cfg.SASL = &pool.SASL{Mechanism: pool.MechanismOAuthBearer, AllowPlaintext: true, Credential: token}
 	})
 }

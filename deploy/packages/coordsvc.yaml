@@ -54,7 +54,8 @@ kafka:
   #max-api-versions: 3
 
   tls:
-    # Use TLS for connections to brokers.
+    # Use TLS for connections to brokers. Without TLS, PLAIN, OAUTHBEARER and AWS_MSK_IAM log in at
+    # another machine only if you set this to false yourself, or use the protocol SASL_PLAINTEXT.
     #enabled: false
 
     # CA certificates to verify the brokers with, in PEM format. By default, coordsvc trusts the
