@@ -108,7 +108,7 @@ func startRecordingEndpoint(t *testing.T) *recordingEndpoint {
 		header.Set("Host", r.Host)
 		e.last.Store(&recordedRequest{header, string(body), e.version.Load()})
 		w.Header().Set("Connection", "close")
-		w.WriteHeader(http.StatusForbidden)
+		w.WriteHeader(http.StatusMethodNotAllowed) // after a 403, coordsvc would not send a password again
 	})
 
 	plain := httptest.NewServer(handler)
