@@ -105,7 +105,7 @@ func TestCommandsWarnAboutLostTLSOnlyForTheClustersThatTheyUse(t *testing.T) {
 			"lookup orders --cluster=b --server=http://" + address: 0,
 		} {
 			got := n.coordsvc(t, strings.Fields(command+flags)...)
-			require.Equal(t, want, strings.Count(got.err, "the login is unencrypted"), "%s: %s", command, got.err)
+			require.Equal(t, want, strings.Count(got.err, "TLS is off, because"), "%s: %s", command, got.err)
 		}
 	})
 }

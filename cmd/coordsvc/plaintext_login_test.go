@@ -30,27 +30,32 @@ func TestSecretGoesWithoutTLSOnlyIfTheUserSaysSo(t *testing.T) {
 		remote = "kafka: {brokers: '" + remoteBroker + "', "
 		named  = "clusters: {b: {brokers: '" + remoteBroker + "'}}"
 	)
+	noLogin := testenv.File(t, "client.properties", "security.protocol=PLAINTEXT")
+	onlyProtocol := testenv.File(t, "client.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN")
 	token := testenv.File(t, "token", "hunter2")
 	properties := testenv.File(t, "client.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=app\nsasl.password=hunter2")
 
 	for name, c := range map[string]struct{ file, flags, refusal string }{
-		"PLAIN":                 {remote + plainLogin + "}", "", "the PLAIN login would reach " + remoteBroker + " unencrypted"},
-		"OAUTHBEARER":           {remote + "sasl: {mechanism: OAUTHBEARER, token-file: '" + token + "'}}", "", "kafka.tls.enabled: false"},
-		"AWS_MSK_IAM":           {remote + "sasl: {mechanism: AWS_MSK_IAM, aws: {region: eu-west-1}}}", "", "SASL_PLAINTEXT"},
-		"one of two is remote":  {"kafka: {brokers: '" + localBroker + "," + remoteBroker + "', " + plainLogin + "}", "", remoteBroker},
-		"custom listener name":  {"kafka: {brokers: 'INTERNAL://" + remoteBroker + "', " + plainLogin + "}", "", remoteBroker},
-		"flag drops the prefix": {"kafka: {brokers: 'SASL_SSL://k:1', " + plainLogin + "}", "--kafka-brokers=" + remoteBroker, remoteBroker},
-		"named cluster":         {"kafka: {" + plainLogin + "}\n" + named, "", "clusters.b.tls.enabled: false"},
-		"mapped to a remote":    {"kafka: {brokers: 'localhost:1', address-map: 'localhost:1=" + remoteBroker + "', " + plainLogin + "}", "", "unencrypted"},
+		"PLAIN":                    {remote + plainLogin + "}", "", "the PLAIN login would reach " + remoteBroker + " unencrypted"},
+		"OAUTHBEARER":              {remote + "sasl: {mechanism: OAUTHBEARER, token-file: '" + token + "'}}", "", "kafka.tls.enabled: false"},
+		"AWS_MSK_IAM":              {remote + "sasl: {mechanism: AWS_MSK_IAM, aws: {region: eu-west-1}}}", "", "SASL_PLAINTEXT"},
+		"one of two is remote":     {"kafka: {brokers: '" + localBroker + "," + remoteBroker + "', " + plainLogin + "}", "", remoteBroker},
+		"custom listener name":     {"kafka: {brokers: 'INTERNAL://" + remoteBroker + "', " + plainLogin + "}", "", remoteBroker},
+		"flag drops the prefix":    {"kafka: {brokers: 'SASL_SSL://k:1', " + plainLogin + "}", "--kafka-brokers=" + remoteBroker, remoteBroker},
+		"named cluster":            {"kafka: {" + plainLogin + "}\n" + named, "", "clusters.b.tls.enabled: false"},
+		"mapped to a remote":       {"kafka: {brokers: 'localhost:1', address-map: 'localhost:1=" + remoteBroker + "', " + plainLogin + "}", "", "unencrypted"},
+		"saved default":            {"kafka:\n  brokers: " + remoteBroker + "\n  " + plainLogin + "\n  tls:\n    enabled: false # default\n", "", "unencrypted"},
+		"protocol without a login": {remote + "properties-file: '" + noLogin + "', " + plainLogin + "}", "", "unencrypted"},
 
-		"setting":           {remote + "tls: {enabled: false}, " + plainLogin + "}", "", ""},
-		"flag":              {remote + plainLogin + "}", "--kafka-tls-enabled=false", ""},
-		"prefix":            {"kafka: {brokers: 'SASL_PLAINTEXT://" + remoteBroker + "', " + plainLogin + "}", "", ""},
-		"properties file":   {remote + "properties-file: '" + properties + "'}", "", ""},
-		"inherited setting": {"kafka: {tls: {enabled: false}, " + plainLogin + "}\n" + named, "", ""},
-		"this machine":      {"kafka: {brokers: '" + localBroker + "', " + plainLogin + "}", "", ""},
-		"local tunnel":      {remote + "address-map: '" + remoteBroker + "=" + localBroker + "', " + plainLogin + "}", "", ""},
-		"SCRAM":             {remote + "sasl: {mechanism: SCRAM-SHA-256, username: app, password: hunter2}}", "", ""},
+		"protocol, with the login elsewhere": {remote + "properties-file: '" + onlyProtocol + "', " + plainLogin + "}", "", ""},
+		"setting":                            {remote + "tls: {enabled: false}, " + plainLogin + "}", "", ""},
+		"flag":                               {remote + plainLogin + "}", "--kafka-tls-enabled=false", ""},
+		"prefix":                             {"kafka: {brokers: 'SASL_PLAINTEXT://" + remoteBroker + "', " + plainLogin + "}", "", ""},
+		"properties file":                    {remote + "properties-file: '" + properties + "'}", "", ""},
+		"inherited setting":                  {"kafka: {tls: {enabled: false}, " + plainLogin + "}\n" + named, "", ""},
+		"this machine":                       {"kafka: {brokers: '" + localBroker + "', " + plainLogin + "}", "", ""},
+		"local tunnel":                       {remote + "address-map: '" + remoteBroker + "=" + localBroker + "', " + plainLogin + "}", "", ""},
+		"SCRAM":                              {remote + "sasl: {mechanism: SCRAM-SHA-256, username: app, password: hunter2}}", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 // This file finds settings that the user has written to keep callers out, but that would let them in.
@@ -69,7 +71,9 @@ func (l *Loaded) checkMisplacedAccess(blank []located) (mistakes []error) {
 		}
 
 		hasServer := slices.ContainsFunc(l.terminal, hasPath("server"))
-		leavesOpen := similar == "auth.token-file" && !l.authenticates()
+		isLocal := dns.IsLoopbackAddr(l.HTTP.Address) && dns.IsLoopbackAddr(l.GRPC.Address)
+		isHarmlessVariable := !inFile(v) && isLocal // the shell may have it for commands with the flag --server
+		leavesOpen := similar == "auth.token-file" && !l.authenticates() && !isHarmlessVariable
 		switch {
 		case leavesOpen && !l.isMeantForCommands(v, blank):
 			reason := "is only for commands with --server, so the service would accept every caller; set auth.token-file " +

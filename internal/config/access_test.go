@@ -51,7 +51,7 @@ func TestEmptyOrMisplacedAccessSettingStopsOnlyAServiceThatItLeavesOpen(t *testi
 		"the same, with a server's variable": {file: "token-file: t\n", env: "COORDSVC_SERVER=http://a", want: misplaced},
 		"the same, in a shared file":         {file: "server: http://a\nauth:\ntoken-file: t\n", want: misplaced},
 		"the commands' token in the file":    {file: "token: t\n", want: misplaced},
-		"the commands' variable":             {env: "COORDSVC_TOKEN_FILE=t", want: misplaced},
+		"the commands' variable":             {env: "COORDSVC_TOKEN_FILE=t COORDSVC_IN_IMAGE=true", want: misplaced},
 
 		"nothing":                              {},
 		"empty sections":                       {file: "tls:\nauth:\n  oidc:\n"},
@@ -69,6 +69,7 @@ func TestEmptyOrMisplacedAccessSettingStopsOnlyAServiceThatItLeavesOpen(t *testi
 		"file that the commands share":         {file: "server: http://a\ntoken-file: t\n"},
 		"shared file with the service's token": {file: withTokens + "token-file: mine\n"},
 		"variables of the commands":            {env: "COORDSVC_SERVER=http://a COORDSVC_TOKEN_FILE=t"},
+		"token file of a shell, on loopback":   {env: "COORDSVC_TOKEN_FILE=t"},
 		"token of a shell":                     {env: "COORDSVC_TOKEN=t"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -50,9 +50,10 @@ func (e Entry) IsDerivedDefault() bool {
 	return isAPIAddress && e.Origin.Source == SourceDefault
 }
 
-// savedDefaults has the lines in which "coordsvc config -o yaml" used to write the default addresses. They count as not
-// set, because the user who saved such a file has not chosen to open the API.
+// savedDefaults has the lines in which "coordsvc config -o yaml" used to write defaults that now accept a risk. They
+// count as not set, because the user who saved such a file has not chosen to open the API, or to log in without TLS.
 var savedDefaults = map[string]string{
-	"grpc.address": `address: ":9090" # default`,
-	"http.address": `address: ":8080" # default`,
+	"kafka.tls.enabled": `enabled: false # default`,
+	"grpc.address":      `address: ":9090" # default`,
+	"http.address":      `address: ":8080" # default`,
 }

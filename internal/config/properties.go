@@ -64,6 +64,7 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 		l.Kafka.Properties = file
 	}
 
+	l.propertiesHaveLogin = file.Value("kafka.sasl.mechanism") != ""
 	overridden := overriddenIn(file, valuesByPath)
 	for _, setting := range file.Settings {
 		if setting.Value == path && !isRegular(path) {
