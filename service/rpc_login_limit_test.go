@@ -33,7 +33,8 @@ func (m *mskLogins) serve(mechanism string) func(*rig, *pool.Config) {
 			stub.On(kafkawire.APIKeySaslAuthenticate, func(r *kafkatest.Request) { r.Reply(m.respond(stub)) })
 		}
 		cfg.SASL = &pool.SASL{
-			Mechanism: mechanism, Username: "alice",
+			AllowPlaintext: true,
+			Mechanism:      mechanism, Username: "alice",
 			Credential: func(context.Context) (string, error) { return "hunter2", nil },
 			Sign:       func(context.Context, string) (string, error) { return "hunter2", nil },
 			Rejected:   func(string) { m.rejectedTokens.Add(1) },
@@ -102,6 +103,9 @@ func TestNewCredentialIsUsedAtOnceAfterAPausedLogin(t *testing.T) {
 			failure := r.find(5*time.Second, "orders")[0].Err
 			require.Equal(t, service.ReasonSASLFailed, failure.Reason)
 			time.Sleep(time.Second)
+		}
+		for _, stub := range r.stubs {
+			require.LessOrEqual(t, stub.Accepted(), 3, "a paused login must not cost the broker more connections")
 		}
 
 		isReplaced.Store(true)

@@ -75,8 +75,9 @@ func (h *passwordHistory) refuse(client digest, code string, failure error) erro
 		pause = doubtfulPause
 	}
 
-	err := fmt.Errorf("%w; to keep the account from being locked, %w for %.0f minutes, unless the password changes", failure, pool.ErrLoginPaused, pause.Minutes())
-	h.refusals[client] = refusal{err, time.Now().Add(pause)}
+	until := time.Now().Add(pause)
+	err := fmt.Errorf("%w; to keep the account from being locked, %w before %s UTC", failure, pool.ErrLoginPaused, until.UTC().Format("15:04"))
+	h.refusals[client] = refusal{err, until}
 	return err
 }
 
