@@ -54,8 +54,16 @@ func docsPages() map[string]http.HandlerFunc {
 	return pages
 }
 
-func registerDocs(gateway *runtime.ServeMux) error {
-	for path, write := range docsPages() {
+// consoleLink is relative, because a proxy may add a path prefix.
+const consoleLink = `<nav><a href="console/lookup">Back to the console</a></nav>`
+
+func registerDocs(gateway *runtime.ServeMux, hasConsole bool) error {
+	pages := docsPages()
+	if hasConsole {
+		pages["/docs"] = page("text/html; charset=utf-8", bytes.Replace(docsIndex, []byte("<!-- console -->"), []byte(consoleLink), 1))
+	}
+
+	for path, write := range pages {
 		if err := gateway.HandlePath(http.MethodGet, path, func(w http.ResponseWriter, r *http.Request, _ map[string]string) { write(w, r) }); err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestDocsPageLoadsAllItsAssetsFromThisServer(t *testing.T) {
-	r := start(t, &fakeService{})
+	r := start(t, &fakeService{}, func(c *Config) { c.Console = false })
 	page := r.do(t, "GET", "/docs", "")
 	require.Equal(t, 200, page.status)
 	require.Contains(t, page.header.Get("Content-Type"), "text/html")
@@ -40,6 +40,14 @@ func TestDocsPageLoadsAllItsAssetsFromThisServer(t *testing.T) {
 	require.True(t, strings.Contains(string(script.body), "SwaggerUIBundle"))
 	require.Equal(t, 404, r.do(t, "GET", "/docs/other.js", "").status)
 	require.Equal(t, 405, r.do(t, "POST", "/docs", "").status)
+}
+
+func TestDocsPageLinksToTheConsoleOnlyIfItIsOn(t *testing.T) {
+	for _, isOn := range []bool{true, false} {
+		r := start(t, &fakeService{}, func(c *Config) { c.Console = isOn })
+		page := string(r.do(t, "GET", "/docs", "").body)
+		require.Equal(t, isOn, strings.Contains(page, `href="console/lookup"`))
+	}
 }
 
 func TestDocsCanBeDisabled(t *testing.T) {
