@@ -58,6 +58,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 	}
 
 	printWarning(inv.err, resp.GetWarning())
+	printWarning(inv.err, missingKeyWarning(keys, resp.GetResults()))
 	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
@@ -23,6 +24,26 @@ func keyWarning(keys []askedKey) string {
 
 	first := keys[warnings[0].First]
 	return first.place() + warnings[0].Text(first.key)
+}
+
+// missingKeyWarning returns a warning if a key that does not exist looks like a list, such as "orders payments", and
+// otherwise "". It also returns "" if the user has already seen a warning from [keyWarning].
+func missingKeyWarning(keys []askedKey, results []*coordsvcv1.CoordinatorResult) string {
+	if keyWarning(keys) != "" {
+		return ""
+	}
+
+	for _, result := range results {
+		d := result.GetExplanation().GetDescription()
+		if d == nil || d.GetExists() {
+			continue
+		}
+		w, ok := keytext.WarningAt([]string{result.GetKey()}, 0, keytext.Missing)
+		if ok && w.Problem == keytext.ListProblem {
+			return w.Text(result.GetKey())
+		}
+	}
+	return ""
 }
 
 func printHints(w io.Writer, keys []askedKey) {

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
@@ -34,6 +35,8 @@ func (w Warning) Text(key string) string {
 }
 
 const (
+	// ListProblem is the problem of a key that looks like several keys.
+	ListProblem = "looks like a list"
 	// ListAdvice is the advice for a key that looks like a list of keys, or like a comment or header in such a list.
 	ListAdvice = "coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	asIs       = "coordsvc looks up the keys as they are; "
@@ -49,7 +52,7 @@ type oddity struct {
 var oddities = []oddity{
 	{containsAny("\x00"), "contains a NUL byte, as UTF-16 text does", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
-	{isList, "looks like a list", ListAdvice},
+	{isList, ListProblem, ListAdvice},
 	{hasBlankEnd, "has leading or trailing whitespace", asIs + "remove the whitespace unless it is part of the key"},
 	{HasInvisible, "has an invisible character", asIs + "remove the character unless it is part of the key"},
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
@@ -89,10 +92,17 @@ func warningsOf(keys []string, kinds []oddity) []Warning {
 // comment. If there are several lines, it also warns if the first one looks like a table header.
 func ListWarnings(lines []string) []Warning {
 	warnings := warningsOf(lines, listOddities)
-	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
-		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: "looks like a header", Advice: ListAdvice})
+	if startsWithHeader(lines) {
+		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: header.problem, Advice: header.advice})
 	}
 	return warnings
+}
+
+// header is the oddity that only the first of several lines can have.
+var header = oddity{isHeader, "looks like a header", ListAdvice}
+
+func startsWithHeader(lines []string) bool {
+	return len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0])
 }
 
 func containsAny(chars string) func(string) bool {
@@ -101,7 +111,23 @@ func containsAny(chars string) func(string) bool {
 
 func isComment(line string) bool { return strings.HasPrefix(line, "#") }
 
-func isQuoted(key string) bool { return len(key) > 1 && spelling.Plain(key) != key }
+// Chat programs and word processors replace straight quotes with curly ones.
+const doubleQuotes, singleQuotes = `"“”„«»`, "'‘’‚`"
+
+func isQuoted(key string) bool {
+	key = strings.TrimSpace(key)
+	return isEnclosedIn(doubleQuotes, key) || isEnclosedIn(singleQuotes, key)
+}
+
+// isEnclosedIn reports whether the key begins and ends with one of the quotes, and has none of them in between.
+func isEnclosedIn(quotes, key string) bool {
+	first, firstSize := utf8.DecodeRuneInString(key)
+	last, lastSize := utf8.DecodeLastRuneInString(key[firstSize:])
+	if !strings.ContainsRune(quotes, first) || !strings.ContainsRune(quotes, last) {
+		return false
+	}
+	return !strings.ContainsAny(key[firstSize:len(key)-lastSize], quotes)
+}
 
 func isList(key string) bool { return isRow(key) || isPrintedList(key) }
 
