@@ -55,6 +55,9 @@ func (p *page) command(name string, args []string, flags ...string) string {
 		// This cluster has no name. Pass the empty name explicitly, because the user's CLI settings may select another cluster.
 		flags = append([]string{"--cluster="}, flags...)
 	}
+	if p.timeout != p.DefaultTimeout {
+		flags = slices.Concat(flags, []string{"--timeout", p.timeout.String()})
+	}
 	flags = slices.Concat(flags, []string{"--server", p.serviceURL()})
 	if slices.Contains(args, "-") || shell.Line(slices.Concat(args, flags)...) == "" {
 		return ""
@@ -67,6 +70,22 @@ func (p *page) command(name string, args []string, flags ...string) string {
 		return "coordsvc " + name + " " + options + " -- " + shell.Line(args...)
 	}
 	return shell.Line(append([]string{"coordsvc", name}, args...)...) + " " + options
+}
+
+// explainCommand returns the command that gives the same answer as the lookup and explain pages. With --strict, it exits
+// with 1 if the page shows that a key does not exist or has a problem. But --strict also fails if Kafka doesn't report
+// a key's state, so the command leaves it out if that would be the only reason to fail.
+func (p *page) explainCommand(kind *keyKind, keys []string, results []*result) string {
+	allWork, lacksState := true, false
+	for _, r := range results {
+		allWork = allWork && findingOf(r).works()
+		lacksState = lacksState || r.GetExplanation().GetDescription().GetState() == ""
+	}
+
+	if allWork && lacksState {
+		return p.command("explain", keys, kind.flags()...)
+	}
+	return p.command("explain", keys, kind.flags("--strict")...)
 }
 
 // serviceURL returns the URL of the REST port as the browser sees it.

@@ -44,11 +44,11 @@ func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return s.lookUp(ctx, p, func(results []*result) *answer {
 		found := &foundKeys{Kind: s.Kind, Chart: newChart(p, results)}
 		anchored := map[string]bool{}
-		for _, same := range byCause(results) {
+		for _, same := range s.byCause(results) {
 			found.Sections = append(found.Sections, s.section(p, same, anchored))
 		}
 		return &answer{Headline: s.headline(results), Notices: warningsOf(results), Found: found}
-	}, "--read-only"), nil
+	}), nil
 }
 
 // warningsOf returns a notice for each distinct warning in the results. A result has a warning if its coordinator is
@@ -69,7 +69,7 @@ func (s *findScreen) headline(results []*result) headline {
 		return keyHeadline(results[0])
 	}
 
-	var failed, troubled, missing, unchecked int
+	var failed, troubled, missing, unchecked, atRisk int
 	for _, r := range results {
 		switch name := findingOf(r).name; {
 		case r.GetError() != nil:
@@ -78,6 +78,8 @@ func (s *findScreen) headline(results []*result) headline {
 			unchecked++
 		case name == doesNotExist:
 			missing++
+		case name == hasWarning:
+			atRisk++
 		case name != serving:
 			troubled++
 		}
@@ -91,12 +93,21 @@ func (s *findScreen) headline(results []*result) headline {
 	switch {
 	case failed > 0:
 		return plainHeadline(fmt.Sprintf("%d of %s %s no known coordinator", failed, counted, english.Form(failed, "has", "have")))
+	case missing == len(results) && missing == 2:
+		return plainHeadline("Neither " + s.Kind.Noun + " exists")
+	case missing == len(results):
+		return plainHeadline("None of the " + counted + " exists")
+	case missing > 0 && troubled > 0:
+		return plainHeadline(fmt.Sprintf("%d of %s %s a problem, and %d %s not exist",
+			troubled, counted, english.Form(troubled, "has", "have"), missing, english.Form(missing, "does", "do")))
+	case missing > 0:
+		return plainHeadline(fmt.Sprintf("%d of %s %s not exist", missing, counted, english.Form(missing, "does", "do")))
 	case troubled > 0:
 		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
-	case missing > 0:
-		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
 	case unchecked > 0:
 		return plainHeadline(fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked))
+	case atRisk > 0:
+		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s at risk", all, atRisk, english.Form(atRisk, "is", "are")))
 	default:
 		return plainHeadline(all + " have a coordinator")
 	}
@@ -104,10 +115,13 @@ func (s *findScreen) headline(results []*result) headline {
 
 // byCause divides the results into sections of keys that have the same status (see findingOf), cause and displayed advice.
 // Sections with failures come first. Within a section, the results are sorted by broker, and otherwise keep their order.
-func byCause(results []*result) (sections [][]*result) {
+func (s *findScreen) byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
-		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
+		order := cmp.Or(
+			cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)),
+			cmp.Compare(s.Kind.causeFor(a, 1), s.Kind.causeFor(b, 1)),
+		)
 		// Don't compare the advice of denied or nonexistent keys. It can contain the key's name, so each key would get a
 		// section of its own. The page shows one piece of advice for a whole section of denied keys, and none for
 		// nonexistent keys.
@@ -152,15 +166,29 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	if f.name == serving {
 		return section
 	}
+	cause := s.Kind.causeFor(same[0], len(same))
 	section.Problem = &notice{
 		Tone: f.state.Tone, Lead: f.prefix + s.Kind.count(len(same)) + english.Form(len(same), f.singularSuffix, f.pluralSuffix) + ".",
-		Text: causeFor(same[0]) + " " + e.GetAdvice(), Command: e.GetCommand(),
+		Text: cause + " " + adviceFor(same[0]), Command: e.GetCommand(),
 	}
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key
-		section.Reason, section.Problem.Text = "", causeFor(same[0])
+		section.Reason, section.Problem.Text = "", cause
+	}
+	if f.name == doesNotExist && e.GetDescription().GetExistsAsOtherType() {
+		section.Problem.Link = s.otherKindLink(p, same)
 	}
 	if f.name == notAllowed {
 		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)
 	}
 	return section
+}
+
+// otherKindLink returns a link that looks up the same keys with the other key type.
+func (s *findScreen) otherKindLink(p *page, same []*result) *link {
+	var keys []string
+	for _, r := range same {
+		keys = append(keys, r.GetKey())
+	}
+	other := s.Kind.other()
+	return p.lookupLink("Look up the "+other.Noun+english.Form(len(keys), "", "s"), other, keys)
 }

@@ -3,6 +3,8 @@ package console
 import (
 	"cmp"
 	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // A finding holds the console's wording for one status of a key, such as NO_LEADER. The API reports that status in
@@ -24,6 +26,8 @@ const (
 	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
 
+	topicIsMissing = "TOPIC_MISSING"
+
 	// These three statuses exist only in the console. The API reports SERVING in each case, and findingOf derives the more
 	// specific status from the details of the key and its partition.
 	doesNotExist = "does not exist"
@@ -38,7 +42,7 @@ var findings = []finding{
 	{noLeader, mark{bad, "No coordinator"}, "", " has no coordinator", " have no coordinator"},
 	{"TOPIC_CANNOT_BE_CREATED", mark{bad, "No coordinator"}, "", " has no coordinator", " have no coordinator"},
 	{"LISTENER_MISSING", mark{bad, "No listener"}, "", " has no coordinator on this listener", " have no coordinator on this listener"},
-	{"TOPIC_MISSING", mark{warn, "No topic yet"}, "", " has no coordinator yet", " have no coordinator yet"},
+	{topicIsMissing, mark{warn, "No topic yet"}, "", " has no coordinator yet", " have no coordinator yet"},
 	{"BROKER_STARTING", mark{warn, "Starting"}, "", " has no coordinator yet", " have no coordinator yet"},
 	{notAllowed, mark{locked, "Not allowed"}, "coordsvc is not allowed to see ", "", ""},
 	{unreachable, mark{bad, "Unreachable"}, "coordsvc cannot reach the coordinator of ", "", ""},
@@ -65,7 +69,7 @@ func findingIndex(name string) int {
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {
-	case name == "TOPIC_MISSING" && len(r.GetExplanation().GetGaps()) > 0: // the key may have a coordinator anyway
+	case name == topicIsMissing && len(r.GetExplanation().GetGaps()) > 0: // the key may have a coordinator anyway
 		name = notChecked
 	case name != serving:
 	case d != nil && !d.GetExists():
@@ -78,18 +82,19 @@ func findingOf(r *result) finding {
 	return findings[findingIndex(name)]
 }
 
-// causeFor returns the text that says what is wrong with a key. The text doesn't repeat the key's name.
-func causeFor(r *result) string {
+// causeFor returns the text that says what is wrong with a key, or with each of count keys that have the same cause. The
+// text doesn't repeat their names.
+func (k *keyKind) causeFor(r *result, count int) string {
 	e := r.GetExplanation()
 	switch similar := e.GetDescription().GetSimilarKey(); {
 	case findingOf(r).name == hasProblem && e.GetPartition().GetProblem() != "":
 		return e.GetPartition().GetProblem()
 	case findingOf(r).name == hasProblem:
-		return sentence(e.GetDescription().GetProblem())
+		return sentence(english.Form(count, "The ", "Each ") + k.Noun + " " + e.GetDescription().GetProblem())
 	case findingOf(r).name == hasWarning:
 		return e.GetPartition().GetWarning()
 	case findingOf(r).name == doesNotExist && e.GetDescription().GetExistsAsOtherType():
-		return "This name exists, but with a different key type."
+		return english.Form(count, "A "+k.other().Noun+" has this name.", english.Capitalized(k.other().Noun)+"s have these names.")
 	case findingOf(r).name == doesNotExist && similar != "":
 		return "Did you mean " + shortName(similar).String() + "?"
 	case findingOf(r).name == doesNotExist:
@@ -97,4 +102,23 @@ func causeFor(r *result) string {
 	default:
 		return e.GetCause()
 	}
+}
+
+// other returns the key type that a user may have meant instead of k.
+func (k *keyKind) other() *keyKind {
+	if k == transactions {
+		return groups
+	}
+	return transactions
+}
+
+// adviceFor returns the API's advice for a key, unless that advice is to choose the other key type. The API names a flag
+// for this, while the pages have a link.
+func adviceFor(r *result) string {
+	e := r.GetExplanation()
+	isServed := e.GetFinding() == serving || e.GetFinding() == commitsFail
+	if isServed && e.GetDescription().GetExistsAsOtherType() {
+		return ""
+	}
+	return e.GetAdvice()
 }

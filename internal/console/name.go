@@ -23,7 +23,8 @@ type namePart struct {
 }
 
 // A name longer than maxNameRunes is shortened: keptStart characters remain at its start, and keptEnd at its end.
-const maxNameRunes, keptStart, keptEnd = 64, 24, 12
+// Shorter names wrap instead, because similar names often differ only in the middle. Kafka allows topics 249 characters.
+const maxNameRunes, keptStart, keptEnd = 300, 24, 12
 
 func shortName(text string) *name {
 	if utf8.RuneCountInString(text) <= maxNameRunes {
