@@ -144,7 +144,7 @@ func (s *brokersScreen) read(p *page) error {
 	}
 	err := p.fill(&s.req, "sort")
 	// Ask for all key types, because only then does ListPartitions report whether each broker is safe to stop.
-	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, nil
+	s.req.KeyType = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED
 	return err
 }
 
@@ -223,7 +223,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 		case row.State == stateDown:
 			row.Verdict.Text = "Already down"
 		case row.running != nil:
-			row.Verdict = shortVerdict(row.running)
+			row.Verdict = shortVerdict(p, row.running)
 			row.VerdictURL = p.Link("ok-to-stop", "nodeIds", node)
 		default:
 			row.Verdict.Text = "Kafka doesn't list it"
@@ -252,13 +252,13 @@ func (r *brokerRow) state(known *coordsvcv1.ListBrokersResponse) mark {
 	}
 }
 
-func shortVerdict(b *coordsvcv1.RunningBroker) mark {
+func shortVerdict(p *page, b *coordsvcv1.RunningBroker) mark {
 	switch b.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		if len(b.GetNotChecked()) > 0 {
-			return mark{warn, "Safe, but not fully checked"}
+			return mark{warn, p.qualifySafe("Safe") + ", but not fully checked"}
 		}
-		return mark{fine, "Safe"}
+		return mark{fine, p.qualifySafe("Safe")}
 	case coordsvcv1.OkToStopResponse_WAIT:
 		return mark{warn, "Wait"}
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:

@@ -53,10 +53,11 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	p.params.Del("key")
 	p.params.Del("keys")
 	err := p.fill(&f.req)
-	f.Kind, p.Form = kindOf(f.req.GetKeyType()), f
+	f.Kind, p.Form = p.chosenKind(), f
 	f.Text = strings.ToValidUTF8(f.Text, "\ufffd")
 	f.Count = len(f.Keys) + extra
 	if extra > 0 {
+		p.params[field] = given
 		return &refusalError{"Remove " + english.Count(extra, "line"),
 			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
 	}

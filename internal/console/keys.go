@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"google.golang.org/grpc/status"
 
@@ -21,12 +20,9 @@ const largestPage = 10_000
 // keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name and state. The key counts
 // on other pages link to it.
 type keysScreen struct {
-	Kind       *keyKind
-	Kinds      []*keyKind
-	Boxes      []checkbox
-	Partitions string
-	Contains   string
-	States     string
+	Kind  *keyKind
+	Kinds []*keyKind
+	Boxes []checkbox
 
 	req  coordsvcv1.ListKeysRequest
 	part int32 // the number of keys in one API page, which the console splits into pages of maxRows keys
@@ -59,10 +55,13 @@ func (s *keysScreen) read(p *page) error {
 	s.part = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
 	s.req.States = splitWords(s.req.GetStates())
-	s.Contains, s.States = s.req.GetContains(), strings.Join(s.req.GetStates(), ", ")
-	s.Kind, s.Kinds = kindOf(s.req.GetKeyType()), listedKinds
-	s.Boxes, s.Partitions = p.checkboxes(s.req.GetNodeIds()), strings.Join(p.params["partitions"], ", ")
-	p.Form, p.Summary = s, "All "+s.Kind.Noun+"s"+s.selection()
+	s.Kind, s.Kinds, s.Boxes = p.chosenKind(), listedKinds, p.checkboxes()
+	p.Form = s
+	if err != nil {
+		return err
+	}
+
+	p.Summary = "All " + s.Kind.Noun + "s" + s.selection()
 	if s.page, _ = strconv.Atoi(cmp.Or(p.params.Get("page"), "1")); s.page < 1 {
 		return &refusalError{"There is no such page", "The page parameter must be a number, starting at 1."}
 	}
@@ -70,7 +69,7 @@ func (s *keysScreen) read(p *page) error {
 	if s.part <= largestPage && s.page <= int(s.part)/maxRows {
 		s.req.PageSize = int32(s.page * maxRows)
 	}
-	return err
+	return nil
 }
 
 // selection describes the filters in words, such as " on broker 2 in partition 43". It returns "" if there are none.
@@ -84,10 +83,10 @@ func (s *keysScreen) selection() (text string) {
 	case n > 0:
 		text += english.Form(n, " in partition ", " in partitions ") + english.And(s.req.GetPartitions())
 	}
-	if s.Contains != "" {
-		text += " with " + shortName(s.Contains).String() + " in the name"
+	if s.req.GetContains() != "" {
+		text += " with " + shortName(s.req.GetContains()).String() + " in the name"
 	}
-	if s.States != "" {
+	if len(s.req.GetStates()) > 0 {
 		text += " in the state " + shortName(english.Or(s.req.GetStates())).String()
 	}
 	return text
@@ -141,6 +140,7 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 
 	add := func(text, token string, number int) {
 		params := s.query(p, token)
+		params["pageSize"] = p.params["pageSize"] // only if the user has set it
 		params.Set("page", strconv.Itoa(number))
 		a.Links = append(a.Links, link{text, p.link("keys", params)})
 	}
@@ -189,8 +189,8 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 func (s *keysScreen) query(p *page, token string) url.Values {
 	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.part)
 	params["states"] = s.req.GetStates()
-	if s.Contains != "" {
-		params.Set("contains", s.Contains)
+	if s.req.GetContains() != "" {
+		params.Set("contains", s.req.GetContains())
 	}
 	if token != "" {
 		params.Set("pageToken", token)
@@ -206,8 +206,8 @@ func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies 
 	for _, index := range s.req.GetPartitions() {
 		flags = append(flags, "--partition", decimal(index))
 	}
-	if s.Contains != "" {
-		flags = append(flags, "--contains="+s.Contains)
+	if s.req.GetContains() != "" {
+		flags = append(flags, "--contains="+s.req.GetContains())
 	}
 	for _, state := range s.req.GetStates() {
 		flags = append(flags, "--state="+state)

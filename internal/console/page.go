@@ -36,6 +36,7 @@ type page struct {
 	w        http.ResponseWriter
 	r        *http.Request // its context carries the caller's credentials
 	params   url.Values
+	unused   []string // the options that this page only passes on
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
 	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls; for the start page, see withBrokers
@@ -90,23 +91,23 @@ func (p *page) open() (screen, error) {
 		return nil, err
 	}
 
-	if err := cmp.Or(p.readParams(), p.chooseCluster()); err != nil {
-		return nil, err
+	paramsErr := p.readParams()
+	if err := p.chooseCluster(); err != nil {
+		return nil, cmp.Or(paramsErr, err)
 	}
 	entry, ok := screens[p.Screen]
 	if !ok {
 		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
 	}
 
+	// Let the screen read the parameters even after an error, so that the page has its form.
 	if p.IsStart() {
 		s := new(startScreen)
-		return s, s.read(p)
+		return s, cmp.Or(paramsErr, s.read(p))
 	}
-	if p.brokers, err = p.listBrokers(); err != nil {
-		return nil, err
-	}
+	p.brokers, err = p.listBrokers()
 	s := entry.new()
-	return s, s.read(p)
+	return s, cmp.Or(paramsErr, err, s.read(p))
 }
 
 // listBrokers lists the cluster's brokers. It doesn't ask for their health, because the screens that show health make

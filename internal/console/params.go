@@ -14,8 +14,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
@@ -38,32 +40,53 @@ func (p *page) readParams() (err error) {
 		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
 	}
 
-	p.dropBrackets()
+	err = p.normalizeNames()
 	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // accept lists such as nodeIds=1,4
 		if p.params.Has(name) {
 			p.params[name] = splitWords(p.params[name])
-			if len(p.params[name]) > maxNumbers {
-				delete(p.params, name)
-				return status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
+		}
+		if len(p.params[name]) > maxNumbers {
+			err = status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
+		}
+	}
+	return err
+}
+
+// normalizeNames gives each parameter the name that the forms use: node_ids and nodeIds[0] both become nodeIds.
+func (p *page) normalizeNames() error {
+	byIndex := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(p.params), byIndex) {
+		field := requestField(spelling.WithoutBrackets(name))
+		for _, value := range p.params[name] {
+			if err := spelling.CheckBrackets(name, value, field != nil && field.IsList()); err != nil {
+				return status.Errorf(codes.InvalidArgument, "the query parameter %q %s", shortName(name).String(), err)
 			}
+		}
+		if field != nil && field.JSONName() != name {
+			p.params[field.JSONName()] = append(p.params[field.JSONName()], p.params[name]...)
+			p.params.Del(name)
 		}
 	}
 	return nil
 }
 
-// dropBrackets renames parameters such as keys[] and keys[0], because the pages read some lists themselves. It leaves a
-// keys[] without a value for [page.fill] to refuse.
-func (p *page) dropBrackets() {
-	byIndex := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
-	for _, name := range slices.SortedFunc(maps.Keys(p.params), byIndex) {
-		plain := spelling.WithoutBrackets(name)
-		mayBeEmptyList := name == plain+"[]" && slices.Contains(p.params[name], "")
-		if plain != name && !mayBeEmptyList {
-			p.params[plain] = append(p.params[plain], p.params[name]...)
-			p.params.Del(name)
+// requestField returns the field with this name in any request that a page fills, or nil.
+func requestField(name string) protoreflect.FieldDescriptor {
+	for _, req := range []request{&coordsvcv1.FindCoordinatorsRequest{}, &coordsvcv1.ListKeysRequest{}, &coordsvcv1.OkToStopRequest{}} {
+		if field := fieldOf(req, name); field != nil {
+			return field
 		}
 	}
+	return nil
 }
+
+func fieldOf(req request, name string) protoreflect.FieldDescriptor {
+	fields := req.ProtoReflect().Descriptor().Fields()
+	return cmp.Or(fields.ByJSONName(name), fields.ByName(protoreflect.Name(name)))
+}
+
+// only returns the parameter with this name, without the others.
+func (p *page) only(name string) url.Values { return url.Values{name: p.params[name]} }
 
 // maxNumbers limits how many broker ids or partition numbers one parameter may list.
 const maxNumbers = 1000
@@ -81,6 +104,12 @@ func (p *page) fill(req request, ownParams ...string) error {
 	for _, name := range ownParams {
 		params.Del(name)
 	}
+	for _, name := range p.optionNames() {
+		if p.skips(req, name) {
+			params.Del(name)
+			p.unused = append(p.unused, name)
+		}
+	}
 	if err := p.api.ReadQuery(params.Encode(), req); err != nil {
 		return err
 	}
@@ -88,6 +117,17 @@ func (p *page) fill(req request, ownParams ...string) error {
 		p.timeout = min(timeout, p.MaxTimeout)
 	}
 	return nil
+}
+
+// skips reports whether an option is left out of req, although it is no mistake.
+func (p *page) skips(req request, name string) bool {
+	if fieldOf(req, name) != nil {
+		return name == "strict" // the console is always strict
+	}
+
+	// The start page and a lookup share their URL and their form, so each of them gets the other's options.
+	ofStartPage := p.Screen == "lookup" && (name == "nodeIds" || name == "hosts" || name == "strict")
+	return ofStartPage || slices.Contains(lastingOptions, name)
 }
 
 // withExtraSecond returns a context that ends one second later than ctx. The service uses that second to double-check a
@@ -111,23 +151,17 @@ func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 }
 
 // Self returns the link to this page.
-func (p *page) Self() string { return p.link(p.Screen, p.params) }
-
-// Action returns the URL that this page's form is submitted to. If the user has set a timeout other than the default, the
-// URL includes that timeout, because the form has no field for it.
-func (p *page) Action() string {
-	if p.timeout != p.DefaultTimeout {
-		return p.Link(p.Screen, "timeout", p.params.Get("timeout"))
-	}
-	return p.Link(p.Screen)
-}
+func (p *page) Self() string { return p.Base + withQuery(p.Screen, p.params) }
 
 // Link returns the link to a screen for this page's cluster. The remaining arguments are further URL parameters, as
 // alternating names and values.
 func (p *page) Link(screen string, pairs ...any) string { return p.link(screen, p.query(pairs...)) }
 
+// link returns the link to a screen with the given parameters, and with the options that last from page to page.
 func (p *page) link(screen string, params url.Values) string {
-	return p.Base + withQuery(screen, params)
+	all, _ := p.lasting()
+	maps.Copy(all, params)
+	return p.Base + withQuery(screen, all)
 }
 
 func withQuery(path string, params url.Values) string {

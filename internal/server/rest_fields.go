@@ -58,22 +58,14 @@ func (f *requestFields) find(nameSource, name string) (protoreflect.FieldDescrip
 
 // findParameter is like find for a parameter in a URL query, where the name of a list may end with brackets.
 func (f *requestFields) findParameter(name, value string) (protoreflect.FieldDescriptor, error) {
-	plain := spelling.WithoutBrackets(name)
-	field, err := f.find("query parameter", plain)
-	switch {
-	case err != nil || plain == name:
-		return field, err
-	case !field.IsList():
-		return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown query parameter %q: %s is not a list, so leave out the brackets", clip(name), plain)
-	case name == plain+"[]" && value == "": // Ruby's libraries send this for an empty list
-		advice := "leave it out for an empty list"
-		if plain == "keys" {
-			advice += ", or write keys= for the empty key"
-		}
-		return nil, refuseField("UNKNOWN_FIELD", name, "the query parameter %q has no value: %s", name, advice)
-	default:
-		return field, nil
+	field, err := f.find("query parameter", spelling.WithoutBrackets(name))
+	if err != nil {
+		return nil, err
 	}
+	if err := spelling.CheckBrackets(name, value, field.IsList()); err != nil {
+		return nil, refuseField("UNKNOWN_FIELD", clip(name), "the query parameter %q %s", clip(name), err)
+	}
+	return field, nil
 }
 
 // add records one value of field, given as text as in a URL query. It accepts the same spellings as coordsvc's settings
