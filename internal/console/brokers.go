@@ -167,7 +167,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		table.addLoads(column, resp)
 	}
 	a := &answer{
-		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
+		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerTableCopies(&s.req, resp),
 		Notices:   slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
@@ -186,7 +186,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 }
 
 func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
-	return &copies{"brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp}
+	return &copies{"brokers", p.command("brokers", nil), p.curl(brokersPath, p.query()), resp}
 }
 
 // brokerRows returns a row for each broker, sorted by node id. That includes brokers that are down. Metadata's broker list

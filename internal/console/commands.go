@@ -2,12 +2,14 @@ package console
 
 import (
 	"html/template"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
@@ -59,13 +61,21 @@ func (p *page) command(name string, args []string, flags ...string) string {
 		flags = slices.Concat(flags, []string{"--timeout", p.timeout.String()})
 	}
 	flags = slices.Concat(flags, []string{"--server", p.serviceURL()})
+
+	credentials := ""
+	if p.Certificates {
+		credentials = ` --cert-file "$CERT" --key-file "$KEY"`
+	}
+	return commandLine(name, args, flags, credentials)
+}
+
+// commandLine quotes the arguments and flags of a coordsvc command, and appends unquoted to the flags. It returns "" if an
+// argument can't be passed on a command line.
+func commandLine(name string, args, flags []string, unquoted string) string {
 	if slices.Contains(args, "-") || shell.Line(slices.Concat(args, flags)...) == "" {
 		return ""
 	}
-	options := shell.Line(flags...)
-	if p.Certificates {
-		options += ` --cert-file "$CERT" --key-file "$KEY"`
-	}
+	options := shell.Line(flags...) + unquoted
 	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") }) {
 		return "coordsvc " + name + " " + options + " -- " + shell.Line(args...)
 	}
@@ -88,6 +98,21 @@ func (p *page) explainCommand(kind *keyKind, keys []string, results []*result) s
 	return p.command("explain", keys, kind.flags("--strict")...)
 }
 
+// brokerTableCopies returns the copies for the brokers page. The table's states, counts and verdicts all come from
+// ListPartitions. The command needs two parts, because "coordsvc brokers" says nothing about keys that cannot commit.
+func (p *page) brokerTableCopies(req *coordsvcv1.ListPartitionsRequest, resp *coordsvcv1.ListPartitionsResponse) *copies {
+	params := p.query()
+	for _, name := range exceptions {
+		if p.isSet(name) {
+			params[name] = p.params[name]
+		}
+	}
+	params["ignoreTopics"] = req.GetIgnoreTopics() // as the page has split them
+
+	command := p.command("brokers", nil) + " && " + p.command("partitions", nil, "--problems")
+	return &copies{"brokers", command, p.curl("/v1/partitions", params), resp}
+}
+
 // serviceURL returns the URL of the REST port as the browser sees it.
 func (p *page) serviceURL() string {
 	scheme := "http://"
@@ -106,9 +131,17 @@ func (k *keyKind) flags(more ...string) []string {
 	return append([]string{"--type", strings.ToLower(k.Type.String())}, more...)
 }
 
+const brokersPath = "/v1/brokers"
+
 // curl returns the curl command for a REST call. The command reads the credentials from shell variables, so that it is
 // safe to share.
 func (p *page) curl(path string, params url.Values, options ...string) string {
+	takesTimeout := params != nil && path != brokersPath // a POST has its timeout in the body
+	if takesTimeout && p.timeout != p.DefaultTimeout {
+		params = maps.Clone(params)
+		params.Set("timeout", p.params.Get("timeout"))
+	}
+
 	line := "curl "
 	if p.Certificates {
 		line += `--cert "$CERT" --key "$KEY" `

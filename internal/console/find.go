@@ -174,7 +174,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key
 		section.Reason, section.Problem.Text = "", cause
 	}
-	if f.name == doesNotExist && e.GetDescription().GetExistsAsOtherType() {
+	if e.GetDescription().GetExistsAsOtherType() {
 		section.Problem.Link = s.otherKindLink(p, same)
 	}
 	if f.name == notAllowed {
@@ -185,10 +185,13 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 
 // otherKindLink returns a link that looks up the same keys with the other key type.
 func (s *findScreen) otherKindLink(p *page, same []*result) *link {
-	var keys []string
-	for _, r := range same {
+	other := s.Kind.other()
+	return p.lookupLink("Look up the "+other.Noun+english.Form(len(same), "", "s"), other, keysOf(same))
+}
+
+func keysOf(results []*result) (keys []string) {
+	for _, r := range results {
 		keys = append(keys, r.GetKey())
 	}
-	other := s.Kind.other()
-	return p.lookupLink("Look up the "+other.Noun+english.Form(len(keys), "", "s"), other, keys)
+	return keys
 }

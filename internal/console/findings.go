@@ -93,8 +93,9 @@ func (k *keyKind) causeFor(r *result, count int) string {
 		return sentence(english.Form(count, "The ", "Each ") + k.Noun + " " + e.GetDescription().GetProblem())
 	case findingOf(r).name == hasWarning:
 		return e.GetPartition().GetWarning()
-	case findingOf(r).name == doesNotExist && e.GetDescription().GetExistsAsOtherType():
-		return english.Form(count, "A "+k.other().Noun+" has this name.", english.Capitalized(k.other().Noun)+"s have these names.")
+	case e.GetDescription().GetExistsAsOtherType():
+		noun := k.other().Noun
+		return english.Form(count, "A "+noun+" has this name. ", english.Capitalized(noun)+"s have these names. ") + e.GetCause()
 	case findingOf(r).name == doesNotExist && similar != "":
 		return "Did you mean " + shortName(similar).String() + "?"
 	case findingOf(r).name == doesNotExist:
@@ -110,15 +111,4 @@ func (k *keyKind) other() *keyKind {
 		return groups
 	}
 	return transactions
-}
-
-// adviceFor returns the API's advice for a key, unless that advice is to choose the other key type. The API names a flag
-// for this, while the pages have a link.
-func adviceFor(r *result) string {
-	e := r.GetExplanation()
-	isServed := e.GetFinding() == serving || e.GetFinding() == commitsFail
-	if isServed && e.GetDescription().GetExistsAsOtherType() {
-		return ""
-	}
-	return e.GetAdvice()
 }

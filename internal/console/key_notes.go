@@ -11,24 +11,24 @@ import (
 func (f *keyForm) keyNotes(p *page, results []*result) (notes []notice) {
 	var kinds []keytext.Warning
 	affected := map[string][]string{} // the keys, by their problem
+	keys := keysOf(results)
 	for i, r := range results {
-		w, ok := keytext.WarningAt(f.Keys, i, presenceOf(r))
+		w, ok := keytext.WarningAt(keys, i, presenceOf(r))
 		if !ok {
 			continue
 		}
 		if affected[w.Problem] == nil {
 			kinds = append(kinds, w)
 		}
-		affected[w.Problem] = append(affected[w.Problem], f.Keys[i])
+		affected[w.Problem] = append(affected[w.Problem], keys[i])
 	}
 
 	for _, w := range kinds {
-		keys := affected[w.Problem]
-		note := notice{Tone: warn, Lead: subjectFor(keys) + " " + w.Problem + ".", Text: sentence(w.Advice)}
+		note := notice{Tone: warn, Lead: subjectFor(affected[w.Problem]) + " " + w.Problem + ".", Text: sentence(w.Advice)}
 		switch {
 		case w.Problem == keytext.ListProblem:
 			note.Text = "coordsvc treats each line as one key."
-			note.Link = f.splitLink(p, keys)
+			note.Link = f.splitLink(p, affected[w.Problem])
 		case w.Advice == keytext.ListAdvice:
 			note.Text = "coordsvc treats each line as one key, so remove the lines that are not keys."
 		}

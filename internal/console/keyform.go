@@ -11,7 +11,6 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/text/english"
-	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // maxRows is the maximum number of keys on one page.
@@ -59,7 +58,7 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	if extra > 0 {
 		p.params[field] = given
 		return &refusalError{"Remove " + english.Count(extra, "line"),
-			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
+			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc explain or the API.", english.Count(limit, "key"))}
 	}
 
 	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys
@@ -94,9 +93,8 @@ func (f *keyForm) summary() string {
 // keys in one argument, and Linux accepts at most 128 KiB per argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to buildAnswer. The given
-// flags are added to the coordsvc command that the page offers for copying.
-func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
+// lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to buildAnswer.
+func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coordsvcv1.CoordinatorResult) *answer) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {
 		return p.lookupFailure(err, f.Kind, f.Keys)
@@ -105,14 +103,11 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coord
 	if warning := resp.GetWarning(); warning != "" {
 		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results may be wrong.", Text: sentence(warning)})
 	}
-	for _, w := range keytext.ListWarnings(f.Keys) {
-		subject := english.Form(w.Count, "1 key", "Each of "+english.Count(w.Count, "key"))
-		a.Notices = append(a.Notices, notice{Tone: warn, Lead: subject + " " + w.Problem + ".", Text: sentence(w.Advice)})
-	}
+	a.Notices = append(a.Notices, f.keyNotes(p, resp.GetResults())...)
 	if len(f.Text) <= maxCommandBytes {
 		body, _ := apicodec.MarshalJSON(&f.req) // can't fail, because the lookup has validated the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
-		a.Copies = &copies{p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp}
+		a.Copies = &copies{"explain", p.explainCommand(f.Kind, f.Keys, resp.GetResults()), curl, resp}
 	}
 	return a
 }

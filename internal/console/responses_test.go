@@ -67,7 +67,7 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 	}
 	const (
 		missing     = `"finding":"SERVING","description":{"similarKey":"orders"}`
-		rebalancing = `"finding":"SERVING","description":{"exists":true,"problem":"it is rebalancing","summary":"PreparingRebalance, 3 members",` +
+		rebalancing = `"finding":"SERVING","description":{"exists":true,"problem":"is rebalancing","summary":"PreparingRebalance, 3 members",` +
 			`"memberCount":3,"members":[{"clientId":"orders-7","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}`
 		gap = `"gaps":[{"fact":"its members","cause":"denied","missingAcl":{"resourceType":"TOPIC"},"command":"kafka-acls.sh User:team"}]`
 	)
@@ -77,11 +77,11 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 		want         []string
 	}{
 		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders? Explain orders"}},
-		{"explain?key=k", results(rebalancing), []string{"but needs attention It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
+		{"explain?key=k", results(rebalancing), []string{"but needs attention The group is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
 		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Could not check: its members Why Denied. kafka-acls.sh User:team Copy"}},
 		{"explain?key=k", results(`"finding":"TOPIC_MISSING",` + gap), []string{"coordsvc could not check k"}},
 		{"explain?key=k", results(`"finding":"TOPIC_MISSING"`), []string{"k has no coordinator yet"}},
-		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "may be wrong. Two clusters.", "1 group does not exist. Did you mean orders?"}},
+		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"1 of 2 groups does not exist", "may be wrong. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},
 		{"lookup?keys=k", strings.Replace(results(`"finding":"UNREACHABLE"`), `"key"`, `"warning":"Broker 1 is dead.","key"`, 1),
@@ -129,7 +129,7 @@ func TestWarningSharedBySeveralPartitionsIsShownOnce(t *testing.T) {
 	const fields = `"topic":"t","leader":1,"warning":"It has one replica."`
 	page := brokersPage(fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
 	page.requireText(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
-	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
+	require.Equal(t, 1, strings.Count(page.withoutCopies(), "It has one replica."))
 }
 
 // An okToStopAPI is a fake API whose ReadQuery ignores the query string, and fills in the request from req.

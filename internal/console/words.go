@@ -51,7 +51,7 @@ func sentence(message string) string {
 // adviceBox returns a "what to do" box for the advice. The advice's first sentence becomes the title, and the rest is the
 // text.
 func adviceBox(advice string) *fix {
-	title, text, more := strings.Cut(advice, ". ")
+	title, text, more := strings.Cut(withoutFlags.Replace(advice), ". ")
 	if more {
 		title += "."
 	}
@@ -63,8 +63,9 @@ func adviceBox(advice string) *fix {
 var manualAddress = regexp.MustCompile(`https://github\.com/coordsvc/coordsvc/blob/main/docs/[a-z-]+\.md(#[\w-]+)?`)
 
 // linkManual makes the manual's URLs in a message clickable. It splits the message into parts, and a part with an empty
-// URL is plain text.
+// URL is plain text. It also applies [withoutFlags].
 func linkManual(message string) (parts []link) {
+	message = withoutFlags.Replace(message)
 	end := 0
 	for _, match := range manualAddress.FindAllStringIndex(message, -1) {
 		url := message[match[0]:match[1]]

@@ -48,12 +48,12 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 			require.Zero(t, eval[int](b, "scrollY"), "the top bar must stay visible")
 			if !script {
 				b.do(click(".copies summary"))
-				require.Equal(t, "coordsvc lookup orders billing-daily --cluster outage --read-only --server "+b.root, b.text(".copies pre"))
+				require.Equal(t, "coordsvc explain orders billing-daily --cluster outage --strict --server "+b.root, b.text(".copies pre"))
 			}
 
 			b.do(click(".clusters summary"))
 			b.follow(`.clusters [href*=gone]`, "No broker in gone is responding")
-			b.follow(`.links [href*=staging]`, "Both groups have a coordinator, but 1 does not exist")
+			b.follow(`.links [href*=staging]`, "1 of 2 groups does not exist")
 			b.follow(`header .account button`, "Sign in")
 		})
 	}
@@ -80,7 +80,7 @@ func TestConsoleLookupCanBeDoneWithOnlyTheKeyboard(t *testing.T) {
 
 	eval[bool](b, `!!(navigator.clipboard.writeText = async (text) => { window.clipped = text; })`)
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Tab + kb.Enter))
-	require.Equal(t, "coordsvc lookup a b --cluster prod-eu --read-only --server "+b.root, run(b, chromedp.Poll[string]("window.clipped")))
+	require.Equal(t, "coordsvc explain a b --cluster prod-eu --strict --server "+b.root, run(b, chromedp.Poll[string]("window.clipped")))
 	eval[bool](b, "delete Navigator.prototype.clipboard") // browsers offer no clipboard API on pages without TLS
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Enter))
 	require.Contains(t, run(b, chromedp.Poll[string]("String(getSelection())")), "Bearer $TOKEN")

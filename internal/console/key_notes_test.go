@@ -1,0 +1,89 @@
+package console_test
+
+import (
+	"log/slog"
+	"net/http"
+	"net/url"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console"
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+)
+
+func lookupOf(keys ...string) string { return "lookup?" + url.Values{"keys": keys}.Encode() }
+
+func TestNotesNameTheKeysThatLookLikeAMistake(t *testing.T) {
+	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
+		c.get(lookupOf("GROUP", "a b", "my group", "c;d", "‘orders’")).requireText(t, http.StatusOK,
+			`"GROUP" looks like a header.`, `Each of "a b" and "c;d" looks like a list.`, `"‘orders’" has quotes.`)
+		c.get(lookupOf("a 1", "a 2", "a 3", "a 4", "a 5", "a 6", "a 7")).requireText(t, http.StatusOK, `"a 5" and 2 more looks like a list.`)
+
+		require.NotContains(t, c.get(lookupOf("my group", "eu,us", "ordres")).text(), "looks like")
+	})
+}
+
+func TestKeyWithASpaceGetsNoNoteIfKafkaCannotTellWhetherItExists(t *testing.T) {
+	simulate(t, consoletest.StartOutages, func(t *testing.T, c client) {
+		page := c.get(lookupOf("my group", "our group", "your group", "their group") + "&cluster=two-down")
+		for _, key := range page.findAll(`class="key">.*?<bdi>([^<]*)</bdi>.*(?:Unreachable|No coordinator)</td>`) {
+			require.NotContains(t, c.get("explain?cluster=two-down&key="+url.QueryEscape(key)).text(), "looks like")
+			return
+		}
+		require.Fail(t, "one of the keys must have a coordinator that is down")
+	})
+}
+
+func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
+	rebalancing := consoletest.LongNames
+	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
+		for path, want := range map[string][]string{
+			lookupOf("orders", "payments"):              {"Both groups have a coordinator Checked"},
+			lookupOf("a", "b"):                          {"Neither group exists"},
+			lookupOf("a", "b", "c"):                     {"None of the 3 groups exists"},
+			lookupOf("a", "b", "orders"):                {"2 of 3 groups do not exist"},
+			lookupOf("a", "orders", rebalancing[0]):     {"1 of 3 groups has a problem, and 1 does not exist", "The group is rebalancing"},
+			lookupOf(rebalancing...):                    {"Each group is rebalancing"},
+			"explain?key=" + rebalancing[0]:             {"The group is rebalancing"},
+			"explain?key=-x":                            {"run this command with the client's bootstrap address: coordsvc explain --kafka-brokers HOST:PORT -- -x"},
+			"explain?keyType=TRANSACTION&key=x":         {"coordsvc explain x --type transaction --kafka-brokers HOST:PORT"},
+			"explain?key=ledger-1":                      {"A transactional id has this name. Explain the transactional id"},
+			"explain?keyType=TRANSACTION&key=orders":    {"A group has this name. Explain the group"},
+			lookupOf("ledger-1", "ledger-2"):            {"Transactional ids have these names. Look up the transactional ids"},
+			lookupOf("orders") + "&keyType=TRANSACTION": {"A group has this name. Look up the group"},
+		} {
+			page := c.get(path)
+			page.requireText(t, http.StatusOK, want...)
+			require.Empty(t, page.flagsInAdvice(), path)
+		}
+
+		link := c.get(lookupOf("ledger-1", "ledger-2", "orders")).findAll(`href="([^"]+)">Look up the`)
+		c.get(link[0]).requireText(t, http.StatusOK, "Both transactional ids have a coordinator Checked")
+	})
+}
+
+func TestAdviceToWaitLongerNamesNoFlag(t *testing.T) {
+	const explanation = `"results":[{"key":"k","explanation":{"finding":"NOT_CHECKED","advice":"Try again with a longer --timeout."}}]`
+	const gaps = `"gaps":[{"fact":"the groups","cause":"it timed out; try again with a longer --timeout"}]`
+	for path, fields := range map[string]string{"explain?key=k": explanation, "lookup?keys=k": explanation, "keys": gaps} {
+		api := scriptedAPI{json: `{"brokers":[{"nodeId":1}],` + fields + `}`}
+		page := record(console.New(api, console.Config{MaxKeys: 1, DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/"+path)
+		page.requireText(t, http.StatusOK, "again with a longer timeout.")
+		require.Empty(t, page.flagsInAdvice(), path)
+	}
+}
+
+var (
+	copiedText = regexp.MustCompile(`(?s)<pre.*?</pre>`)
+	anyFlag    = regexp.MustCompile(`[ (](--[a-z-]+|-t )`)
+)
+
+// withoutCopies returns the page's HTML without the commands and the JSON that it offers for copying.
+func (r reply) withoutCopies() string { return copiedText.ReplaceAllString(r.html, "") }
+
+func (r reply) flagsInAdvice() []string {
+	return anyFlag.FindAllString(reply{html: r.withoutCopies()}.text(), -1)
+}
