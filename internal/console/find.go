@@ -102,10 +102,16 @@ func (s *findScreen) headline(results []*result) headline {
 			troubled, counted, english.Form(troubled, "has", "have"), missing, english.Form(missing, "does", "do")))
 	case missing > 0:
 		return plainHeadline(fmt.Sprintf("%d of %s %s not exist", missing, counted, english.Form(missing, "does", "do")))
+	case troubled == len(results):
+		return plainHeadline(all + " have a coordinator, but each has a problem")
 	case troubled > 0:
 		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+	case unchecked == len(results):
+		return plainHeadline(all + " have a coordinator, but coordsvc could not check them")
 	case unchecked > 0:
 		return plainHeadline(fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked))
+	case atRisk == len(results):
+		return plainHeadline(all + " have a coordinator, but each is at risk")
 	case atRisk > 0:
 		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s at risk", all, atRisk, english.Form(atRisk, "is", "are")))
 	default:

@@ -46,7 +46,7 @@ func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
 			lookupOf("a", "b", "c"):                     {"None of the 3 groups exists"},
 			lookupOf("a", "b", "orders"):                {"2 of 3 groups do not exist"},
 			lookupOf("a", "orders", rebalancing[0]):     {"1 of 3 groups has a problem, and 1 does not exist", "The group is rebalancing"},
-			lookupOf(rebalancing...):                    {"Each group is rebalancing"},
+			lookupOf(rebalancing...):                    {"All 3 groups have a coordinator, but each has a problem", "Each group is rebalancing"},
 			"explain?key=" + rebalancing[0]:             {"The group is rebalancing"},
 			"explain?key=-x":                            {"run this command with the client's bootstrap address: coordsvc explain --kafka-brokers HOST:PORT -- -x"},
 			"explain?keyType=TRANSACTION&key=x":         {"coordsvc explain x --type transaction --kafka-brokers HOST:PORT"},
