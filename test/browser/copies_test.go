@@ -21,7 +21,7 @@ func TestCopiedCommandsGiveTheSameAnswerAsThePage(t *testing.T) {
 	}{
 		{"lookup?cluster=staging&keys=billing-daily", "Broker 2 is the coordinator", "Broker 2 is the coordinator", 0},
 		{"lookup?cluster=staging&keys=billing-daily&keys=ordres", "1 of 2 groups does not exist", `"ordres" does not exist`, 1},
-		{"lookup?keys=billing-daily", "billing-daily cannot commit", "commits are failing", 1},
+		{"lookup?cluster=prod-eu&keys=billing-daily", "billing-daily cannot commit", "commits are failing", 1},
 		{"lookup?cluster=outage&keys=billing-daily&timeout=20s", "has no coordinator", "has no coordinator", 1},
 		{"lookup?cluster=healing&keys=carts-1", "needs attention", "is rebalancing", 1},
 		{"lookup?cluster=empty&keys=a", "has no coordinator yet", "Kafka has not created", 1},
@@ -37,7 +37,7 @@ func TestCopiedCommandsGiveTheSameAnswerAsThePage(t *testing.T) {
 		{"brokers?cluster=prod-eu&ignoreTopics=orders,x&ignoreQuorum=true", "52 groups cannot commit", "__consumer_offsets-43", 1},
 		{"brokers?cluster=outage", "2 of 3 brokers are up", "Broker 2 is down", 1},
 		{"ok-to-stop?cluster=staging&nodeIds=2&timeout=20s", "SAFE to stop broker 2", "It is safe to stop broker 2", 0},
-		{"ok-to-stop?cluster=staging&racks=a&nodeIds=3", "NOT SAFE to stop brokers 1 and 3", "Do not stop brokers 1 and 3", 1},
+		{"ok-to-stop?cluster=staging&racks=a&nodeIds=3", "NOT SAFE to stop brokers 1 and 3", "It is not safe to stop brokers 1 and 3", 1},
 		{"ok-to-stop?cluster=hidden&nodeIds=2&strict=false", "UNKNOWN", "cannot tell", 1},
 	} {
 		b.open("/console/" + c.path)

@@ -17,13 +17,14 @@ func TestDocsPageAcceptsATokenWithOrWithoutItsScheme(t *testing.T) {
 		"Bearer " + consoletest.OnCall: "200",
 		"wrong":                        "401",
 	} {
-		b.open("/openapi3.json") // leave the page, so that it forgets the last token
-		b.open("/docs#/CoordinatorService/CoordinatorService_ListClusters")
+		b.open("/docs")
 		b.do(click(".auth-wrapper .authorize"), chromedp.SendKeys(chromedp.CSS(".modal-ux input"), typed))
-		b.do(click(".modal-ux .authorize"), click(".modal-ux .btn-done"), click(".execute"))
+		b.do(click(".modal-ux .authorize"), click(".modal-ux .btn-done"))
+		b.do(click(`[data-path="/v1/clusters"]`), click(".execute"))
 		require.Equal(t, status, b.text(".live-responses-table tbody .response-col_status"), typed)
 	}
 
-	b.follow("nav a", "Sign in")
-	require.Equal(t, b.root+"/console/lookup", run(b, chromedp.Location()))
+	b.load(click("nav a"))
+	require.Equal(t, b.root+"/console/lookup", eval[string](b, "location.href"))
+	require.Contains(t, eval[string](b, "document.title"), "Sign in")
 }

@@ -57,7 +57,7 @@ func TestLongNamesWrapInsteadOfBeingCut(t *testing.T) {
 		"keys":    {"keys", names},
 		"find":    {"lookup?" + url.Values{"keys": names}.Encode(), names},
 		"explain": {"explain?key=" + unbroken, names[2:]},
-		"typo":    {"explain?key=" + unbroken + "s", []string{"Explain " + unbroken}},
+		"typo":    {"explain?key=" + names[0] + "s", []string{"Explain " + names[0]}},
 		"note":    {"lookup?keys=orders&keys=%22" + unbroken + "%22&keys=" + unbroken + "s", names[2:]},
 	} {
 		b.open("/console/" + c.path)
