@@ -35,6 +35,11 @@ type answer struct {
 	Millis   int
 	Copies   *copies
 
+	// WaitLonger is set if a longer timeout might give a better answer.
+	WaitLonger *link
+	// Resend makes console.js submit the form that it has kept in the tab's history (resend.go).
+	Resend bool
+
 	// Suggestions link to the keys that the user may have meant, and are shown right below the cause.
 	Suggestions []link
 

@@ -61,6 +61,8 @@ func (p *page) failure(err error) *answer {
 	switch {
 	case errors.Is(err, errChooseCluster):
 		a = p.whichCluster()
+	case errors.Is(err, errResend):
+		return p.resendAnswer()
 	case errors.As(err, &refusal):
 		a.Tone, a.Headline = warn, plainHeadline(refusal.headline)
 	case cause == auth.CauseNoCredentials && p.Tokens:
@@ -74,7 +76,7 @@ func (p *page) failure(err error) *answer {
 	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
 		a.status = s
 		if s.Code() == codes.DeadlineExceeded {
-			a.Cause = "The page waited " + p.Timeout() + ". To wait longer, add a timeout to the URL, such as timeout=20s."
+			a.Cause = "The page waited " + p.Timeout() + "."
 		}
 		return p.addAddresses(a)
 	}

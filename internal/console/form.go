@@ -69,12 +69,15 @@ func (p *page) checkboxes() (boxes []checkbox) {
 }
 
 // Action returns the URL that this page's form is submitted to. It includes the options for which the form has no field.
-func (p *page) Action() string { return p.actionWithout("") }
+func (p *page) Action() string { return p.actionWithout() }
 
-func (p *page) actionWithout(option string) string {
+// ExceptionsAction is like [page.Action] for the start page's form for exceptions.
+func (p *page) ExceptionsAction() string { return p.actionWithout(exceptions...) }
+
+func (p *page) actionWithout(options ...string) string {
 	params := p.query()
 	for _, name := range p.optionNames() {
-		if name != option && !p.hasField(name) {
+		if !slices.Contains(options, name) && !p.hasField(name) {
 			params[name] = p.params[name]
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -41,6 +42,9 @@ type page struct {
 	clusters []*coordsvcv1.Cluster
 	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls; for the start page, see withBrokers
 
+	pending     string // the parameters of a POST, as a query string
+	pendingLost bool   // the form was too large to be read without credentials
+
 	staleSession bool // the session's token was refused, but the Authorization header was accepted
 }
 
@@ -73,7 +77,6 @@ func (p *page) serve() {
 			return
 		}
 		p.Long = true
-		p.w.Header().Set("Cache-Control", "private, no-cache") // with no-store, the Back button leads to an error
 	}
 
 	if a, topSent := p.askOrSendTop(s); topSent {
@@ -88,6 +91,9 @@ func (p *page) open() (screen, error) {
 	all, err := p.authenticate()
 	p.Caller, p.clusters = p.api.Caller(p.r.Context()), all.GetClusters()
 	if err != nil {
+		if p.r.Method == http.MethodPost && status.Code(err) == codes.Unauthenticated {
+			p.keepPending()
+		}
 		return nil, err
 	}
 
@@ -98,6 +104,11 @@ func (p *page) open() (screen, error) {
 	entry, ok := screens[p.Screen]
 	if !ok {
 		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
+	}
+
+	if p.params.Has(resendParam) {
+		p.params.Del(resendParam)
+		return nil, errResend
 	}
 
 	// Let the screen read the parameters even after an error, so that the page has its form.
@@ -155,7 +166,24 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 	if !a.isEmptyForm {
 		a.Checked, a.Millis = began.UTC(), max(1, int(time.Since(began).Milliseconds()))
 	}
+
+	tookLong := time.Since(began) > timeout/2
+	hasDoubts := a.Unchecked != nil && a.Unchecked.Tone == warn
+	if (tookLong || hasDoubts) && !p.Long {
+		a.WaitLonger = p.waitLonger()
+	}
 	return a
+}
+
+// waitLonger returns a link to this page with a longer timeout, or nil if the timeout is already the longest.
+func (p *page) waitLonger() *link {
+	longer := min(max(4*p.timeout, p.DefaultTimeout), p.MaxTimeout)
+	if longer <= p.timeout {
+		return nil
+	}
+	params := maps.Clone(p.params)
+	params.Set("timeout", longer.String())
+	return &link{"Check with a timeout of " + formatDuration(longer), p.link(p.Screen, params)}
 }
 
 func (p *page) fail(err error) { p.write(p.failure(err)) }

@@ -33,7 +33,8 @@ func (p *page) readParams() (err error) {
 			p.params = p.r.URL.Query()
 			return err
 		}
-		text += "&" + string(body)
+		p.pending = p.submitted(body)
+		text = p.pending
 	}
 
 	if p.params, err = url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")); err != nil {

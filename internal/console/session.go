@@ -20,9 +20,9 @@ const (
 	maxCookies  = 5
 
 	// maxNextBytes limits the query of the URL that the browser returns to after signing in. maxSignInBytes limits the
-	// whole sign-in form.
+	// whole sign-in form, in which a pending form is escaped a second time.
 	maxNextBytes   = 40 << 10
-	maxSignInBytes = 128 << 10
+	maxSignInBytes = 256 << 10
 )
 
 func cookieName(part int) string { return "coordsvc-token-" + strconv.Itoa(part) }
@@ -99,6 +99,7 @@ func (p *page) signIn() {
 		p.fail(status.Error(codes.Unauthenticated, "the form is too large or malformed; paste only the token"))
 		return
 	}
+	p.pending = p.r.PostForm.Get(pendingField)
 	token := spelling.Plain(strings.TrimSpace(p.r.PostForm.Get("token")))
 	if scheme, rest, ok := strings.Cut(token, " "); ok && strings.EqualFold(scheme, "Bearer") {
 		token = strings.TrimSpace(rest)
@@ -111,11 +112,19 @@ func (p *page) signIn() {
 	if p.Tokens {
 		p.setSession(token)
 	}
-	p.redirect(p.Base + p.Next())
+	if p.pending == "" {
+		p.redirect(p.Base + p.Next())
+		return
+	}
+
+	screen, _, _ := strings.Cut(p.Next(), "?")
+	p.w.Header().Set("Location", p.Base+screen)
+	p.w.WriteHeader(http.StatusTemporaryRedirect) // makes the browser repeat the POST
 }
 
 func (p *page) signOut() {
 	p.setSession("")
+	p.w.Header().Set("Clear-Site-Data", `"cache"`) // for browsers without console.js; it works only on secure origins
 	p.redirect(p.Base + "lookup")
 }
 

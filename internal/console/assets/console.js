@@ -1,9 +1,42 @@
-// Every page works without this script. It copies, counts keys, submits with Ctrl+Enter, shows
-// the age of the answer, and lets the headline appear before a long table.
+// Every page works without this script. It keeps Back from showing an old answer, copies, counts
+// keys, submits with Ctrl+Enter, shows the age of the answer, and lets the headline appear before
+// a long table.
 "use strict";
 
 // A slow page sends its title before it knows the answer.
 document.title = document.getElementById("answer").dataset.title;
+
+// Browsers keep pages in their back/forward cache despite no-store. By the time the user returns,
+// the answer may be wrong, or the user may have signed out. So store an empty page, and reload it.
+addEventListener("pagehide", (event) => {
+  if (event.persisted) {
+    document.title = "coordsvc";
+    document.body.replaceChildren();
+  }
+});
+addEventListener("pageshow", (event) => {
+  if (event.persisted) {
+    location.reload();
+  }
+});
+
+// The response to a POST can't be reloaded without a prompt. So keep its form in the history, under
+// a URL that can be reloaded, and submit the form again from there (see resend.go).
+const resendURL = document.querySelector("[data-resend-url]")?.dataset.resendUrl;
+if (resendURL) {
+  const form = document.getElementById("question").cloneNode(true);
+  form.reset(); // the user may have typed while the page was loading
+  history.replaceState({ action: form.action, fields: [...new FormData(form)] }, "", resendURL);
+} else if (history.state?.fields && document.querySelector("[data-resend]")) {
+  const form = Object.assign(document.createElement("form"), { method: "post", action: history.state.action });
+  for (const [name, value] of history.state.fields) {
+    form.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
+  }
+  document.title = "coordsvc";
+  document.getElementById("answer").textContent = "Checking again";
+  document.querySelector(".cause").replaceChildren(form);
+  form.submit(); // replaces this entry of the history, because the page is still loading
+}
 
 const [arrival] = performance.getEntriesByType("navigation");
 
@@ -56,11 +89,10 @@ document.getElementById("question")?.addEventListener("keydown", (event) => {
   }
 });
 
-// The age counts from the load of the page, because the clock of the server may differ. So it is
-// not known for a page from the browser's cache.
+// The age counts from the load of the page, because the clock of the server may differ.
 const loaded = Date.now();
 setInterval(() => {
   const minutes = Math.floor((Date.now() - loaded) / 60000);
   const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} hours`;
-  document.getElementById("age")?.replaceChildren(minutes > 0 && arrival?.transferSize ? `, ${age} ago` : "");
+  document.getElementById("age")?.replaceChildren(minutes > 0 ? `, ${age} ago` : "");
 }, 5000);
