@@ -36,8 +36,11 @@ var (
 func (p *page) optionNames() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.params)) {
 		isShown := slices.Contains(viewParams, name) || p.hasField(name)
-		isLasting := slices.Contains(lastingOptions, name)
-		if isLasting && p.isSet(name) || !isLasting && !isShown {
+		isOption := !isShown && len(p.params[name]) > 0
+		if slices.Contains(lastingOptions, name) {
+			isOption = p.isSet(name)
+		}
+		if isOption {
 			names = append(names, name)
 		}
 	}
@@ -110,34 +113,47 @@ func (p *page) Options() (options []option) {
 
 // describeOption returns a phrase such as "ignoring topic scratch", or "" if it has no words for the option.
 func (p *page) describeOption(name string) string {
-	values := splitWords(p.params[name])
-	named := func(noun string) string {
-		if len(values) > maxNamedKeys {
-			return english.Count(len(values), noun) + ": " + strings.Join(values[:maxNamedKeys], ", ") + ", …"
-		}
-		return english.Form(len(values), noun+" ", noun+"s ") + english.And(values)
-	}
-
-	switch name {
-	case "ignoreTopics":
-		return "ignoring " + named("topic")
-	case "ignoreBrokers":
-		return "ignoring " + named("broker")
-	case "ignoreQuorum":
-		return "ignoring the controller quorum"
-	case "ignorePartitionCount":
-		return "ignoring the partition count"
-	case "racks":
-		values = p.params[name] // a rack's name can contain commas and spaces
-		return "including all of " + named("rack")
-	case "nodeIds", "hosts":
-		return "for " + named("node")
-	case "timeout":
+	values := p.params[name]
+	switch {
+	case slices.Contains(exceptions, name):
+		return "ignoring " + exceptionSubject(name, values)
+	case name == "racks":
+		return "including all of " + nameSome("rack", values)
+	case name == "nodeIds", name == "hosts":
+		return "for " + nameSome("node", values)
+	case name == "timeout":
 		return "waiting up to " + string(p.Typed(name))
 	default:
 		return ""
 	}
 }
+
+// exceptionSubject returns what an exception leaves out of a check, such as "topic scratch".
+func exceptionSubject(name string, values []string) string {
+	switch {
+	case name == "ignoreQuorum":
+		return "the controller quorum"
+	case name == "ignorePartitionCount":
+		return "the partition count"
+	case name == "ignoreTopics":
+		return nameSome("topic", values)
+	case len(values) == 0:
+		return "a broker"
+	default:
+		return nameSome("broker", values)
+	}
+}
+
+// nameSome returns a phrase such as "topics a and b". Of a long list, it names only the first values.
+func nameSome(noun string, values []string) string {
+	if len(values) > maxNamedKeys {
+		return english.Count(len(values), noun) + " (" + strings.Join(values[:maxNamedKeys], ", ") + ", …)"
+	}
+	return english.Form(len(values), noun+" ", noun+"s ") + english.And(values)
+}
+
+// HasExceptions reports whether the user has set any exception.
+func (p *page) HasExceptions() bool { return slices.ContainsFunc(exceptions, p.isSet) }
 
 // qualifySafe adds the page's exceptions to the short verdict of a broker, as in "Safe, ignoring topic scratch".
 func (p *page) qualifySafe(verdict string) string {

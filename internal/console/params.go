@@ -42,10 +42,14 @@ func (p *page) readParams() (err error) {
 	}
 
 	err = p.normalizeNames()
-	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // accept lists such as nodeIds=1,4
-		if p.params.Has(name) {
-			p.params[name] = splitWords(p.params[name])
+	numberLists := []string{"nodeIds", "ignoreBrokers", "partitions"}
+	for _, name := range append(numberLists, "hosts", "ignoreTopics") { // accept lists such as nodeIds=1,4
+		p.params[name] = splitWords(p.params[name])
+		if len(p.params[name]) == 0 {
+			p.params.Del(name)
 		}
+	}
+	for _, name := range numberLists {
 		if len(p.params[name]) > maxNumbers {
 			err = status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
 		}
@@ -53,14 +57,17 @@ func (p *page) readParams() (err error) {
 	return err
 }
 
-// normalizeNames gives each parameter the name that the forms use: node_ids and nodeIds[0] both become nodeIds.
-func (p *page) normalizeNames() error {
+// normalizeNames gives each parameter the name that the forms use: node_ids and nodeIds[0] both become nodeIds. It
+// goes on after a mistake, so that the form gets the other parameters.
+func (p *page) normalizeNames() (mistake error) {
 	byIndex := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(maps.Keys(p.params), byIndex) {
 		field := requestField(spelling.WithoutBrackets(name))
 		for _, value := range p.params[name] {
 			if err := spelling.CheckBrackets(name, value, field != nil && field.IsList()); err != nil {
-				return status.Errorf(codes.InvalidArgument, "the query parameter %q %s", shortName(name).String(), err)
+				mistake = status.Errorf(codes.InvalidArgument, "the query parameter %q %s", shortName(name).String(), err)
+				field = nil // keep the name, so that a link to this page has the same mistake
+				break
 			}
 		}
 		if field != nil && field.JSONName() != name {
@@ -68,7 +75,7 @@ func (p *page) normalizeNames() error {
 			p.params.Del(name)
 		}
 	}
-	return nil
+	return mistake
 }
 
 // requestField returns the field with this name in any request that a page fills, or nil.
@@ -120,15 +127,19 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
+// fixedFields are the request fields that a URL can't change. The console is always strict and read-only, and its pages
+// need the explanations and the partitions.
+var fixedFields = []string{"strict", "readOnly", "explain", "omitPartitions"}
+
 // skips reports whether an option is left out of req, although it is no mistake.
 func (p *page) skips(req request, name string) bool {
 	if fieldOf(req, name) != nil {
-		return name == "strict" // the console is always strict
+		return slices.Contains(fixedFields, name)
 	}
 
 	// The start page and a lookup share their URL and their form, so each of them gets the other's options.
-	ofStartPage := p.Screen == "lookup" && (name == "nodeIds" || name == "hosts" || name == "strict")
-	return ofStartPage || slices.Contains(lastingOptions, name)
+	isShared := name == "nodeIds" || name == "hosts" || slices.Contains(fixedFields, name)
+	return isShared && p.Screen == "lookup" || slices.Contains(lastingOptions, name)
 }
 
 // withExtraSecond returns a context that ends one second later than ctx. The service uses that second to double-check a
