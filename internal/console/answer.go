@@ -37,6 +37,8 @@ type answer struct {
 
 	// WaitLonger is set if a longer timeout might give a better answer.
 	WaitLonger *link
+	// Exception repeats the check with the exceptions that the advice suggests.
+	Exception *link
 	// Resend makes console.js submit the form that it has kept in the tab's history (resend.go).
 	Resend bool
 

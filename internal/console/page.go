@@ -172,6 +172,7 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 	if (tookLong || hasDoubts) && !p.Long {
 		a.WaitLonger = p.waitLonger()
 	}
+	a.Exception = p.exceptionLink(a)
 	return a
 }
 

@@ -63,6 +63,7 @@ func (p *page) verdictQuery(req verdictRequest) url.Values {
 // was ignored, and the warnings.
 func (a *answer) addSummary(resp verdictResponse) {
 	summary := resp.GetSummary()
+	a.Headline.Before = withoutFlags(a.Headline.Before)
 	a.Effects = summary.GetEffects()
 	if len(resp.GetReasons()) > 0 {
 		a.Fix = adviceBox(summary.GetAction())
