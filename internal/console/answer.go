@@ -44,14 +44,15 @@ type answer struct {
 	Unchecked *unchecked
 
 	// These fields hold the details, such as a table. At most one of them is set.
-	Overview  *overview
-	Found     *foundKeys
-	Explained *explainedKey
-	Brokers   *brokerTable
-	Stop      *stopEffects
-	Keys      *keyList
-	Refused   []refusedKey
-	Addresses *addressList
+	Overview   *overview
+	Found      *foundKeys
+	Explained  *explainedKey
+	Brokers    *brokerTable
+	Partitions *partitionList
+	Stop       *stopEffects
+	Keys       *keyList
+	Refused    []refusedKey
+	Addresses  *addressList
 
 	LinksLabel string
 	Links      []link

@@ -18,7 +18,7 @@ var files embed.FS
 var templates = sync.OnceValue(func() *template.Template {
 	all := template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords, "isGrant": isGrant,
-		"lines": commandLines, "visible": labelInvisibleChars, "exact": exact, "prose": linkManual,
+		"lines": commandLines, "visible": labelInvisibleChars, "exact": exact, "prose": linkManual, "splitAddress": splitAddress,
 	}).ParseFS(files, "templates/*.html"))
 	for _, t := range all.Templates() {
 		appendVisibleCall(t.Tree.Root)

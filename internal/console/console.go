@@ -99,6 +99,7 @@ var screens = map[string]struct {
 	"explain":    {"lookup", func() screen { return new(explainScreen) }},
 	"brokers":    {"brokers", func() screen { return new(brokersScreen) }},
 	"ok-to-stop": {"brokers", func() screen { return new(stopScreen) }},
+	"partitions": {"partitions", func() screen { return new(partitionsScreen) }},
 	"keys":       {"keys", func() screen { return new(keysScreen) }},
 }
 

@@ -59,7 +59,8 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 	defer cancel()
 	counts, gaps := p.countGroups(ctx)
 	all := partitions(counts.GetPartitions())
-	o := &overview{Partitions: newPartitionChart(all), Links: []link{{"All groups", p.Link("keys")}}, gaps: gaps}
+	chart := newPartitionChart(all, p.Link("partitions", "keyType", groups.Type))
+	o := &overview{Partitions: chart, Links: []link{{"All groups", p.Link("keys")}}, gaps: gaps}
 	tiles := p.brokerTiles(counts, whole)
 	for _, tile := range tiles {
 		if len(tiles) > maxFewBrokers && tile.State == stateUp {

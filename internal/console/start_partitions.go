@@ -10,6 +10,7 @@ import (
 // A partitionChart has one column for each partition of __consumer_offsets.
 type partitionChart struct {
 	Topic   string
+	URL     string // the page that lists these partitions
 	Columns []partitionColumn
 	Legend  []mark
 }
@@ -50,12 +51,12 @@ func columnKind(p *partition) mark {
 }
 
 // newPartitionChart returns the chart of the partitions, or nil if there are none.
-func newPartitionChart(all partitions) *partitionChart {
+func newPartitionChart(all partitions, url string) *partitionChart {
 	if len(all) == 0 {
 		return nil
 	}
 
-	c := &partitionChart{Topic: all[0].GetTopic()}
+	c := &partitionChart{Topic: all[0].GetTopic(), URL: url}
 	highest := 1
 	for _, p := range all {
 		highest = max(highest, int(p.GetKeys()))
@@ -70,7 +71,7 @@ func newPartitionChart(all partitions) *partitionChart {
 			continue
 		}
 		text := kind.Text + ": " + english.Count(len(same), "partition")
-		if slices.ContainsFunc(same, groupsUnknown) {
+		if slices.ContainsFunc(same, keysUnknown) {
 			text += " (groups not fully counted)"
 		}
 		c.Legend = append(c.Legend, mark{kind.Tone, text})
@@ -78,14 +79,14 @@ func newPartitionChart(all partitions) *partitionChart {
 	return c
 }
 
-func groupsUnknown(p *partition) bool { return leaderless(p) || p.GetKeysNotCounted() }
+func keysUnknown(p *partition) bool { return leaderless(p) || p.GetKeysNotCounted() }
 
 func newPartitionColumn(p *partition, highest int) partitionColumn {
 	column := partitionColumn{
 		Tone: columnKind(p).Tone, Height: max(minColumnHeight, 100*int(p.GetKeys())/highest),
 		Title: fmt.Sprintf("Partition %d: %s on broker %d", p.GetPartition(), groups.count(int(p.GetKeys())), p.GetLeader()),
 	}
-	if groupsUnknown(p) { // use the full height, because such a partition is probably failing, and must stand out
+	if keysUnknown(p) { // use the full height, because such a partition is probably failing, and must stand out
 		column.Height = 100
 		column.Title = fmt.Sprintf("Partition %d: coordsvc could not count its groups", p.GetPartition())
 	}

@@ -1,0 +1,153 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// partitionsScreen lists the coordinator partitions, as coordsvc partitions does.
+type partitionsScreen struct {
+	req  coordsvcv1.ListPartitionsRequest
+	kind *keyKind // nil means all key types
+}
+
+func (s *partitionsScreen) read(p *page) error {
+	var given coordsvcv1.ListPartitionsRequest
+	err := p.fill(&given)
+	// The other fields only decide which brokers are safe to stop, which this page doesn't show.
+	s.req.Cluster = given.GetCluster()
+	s.req.KeyType = given.GetKeyType()
+	s.req.Timeout = given.GetTimeout()
+	if given.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
+		s.kind = kindOf(given.GetKeyType())
+	}
+	return err
+}
+
+func (s *partitionsScreen) answer(ctx context.Context, p *page) (*answer, error) {
+	s.req.Timeout = verdictTimeout(ctx, &s.req)
+	longer, cancel := p.withExtraSecond(ctx)
+	defer cancel()
+	resp, err := p.api.ListPartitions(longer, &s.req)
+	if err != nil {
+		return nil, err
+	}
+
+	all := partitions(resp.GetPartitions())
+	a := &answer{
+		Partitions: &partitionList{Choices: s.choices(p), Tables: partitionTables(p, all)},
+		Notices:    slices.Concat(problemsOf(all), cutOffNotices(resp.GetBrokerHealth())),
+		Unchecked:  p.unchecked(resp.GetGaps()),
+		Copies:     s.copies(p, resp),
+	}
+	a.addWarnings(resp.GetWarnings())
+	if len(all) == 0 {
+		s.explainEmptyList(a, resp)
+	} else {
+		s.summarize(a, all)
+	}
+	if resp.GetIncomplete() {
+		a.Cause = strings.TrimSpace(a.Cause + " The key counts are incomplete.")
+	}
+	if resp.GetIncomplete() || len(a.Notices) > 0 {
+		a.Tone = cmp.Or(a.Tone, warn)
+	}
+	return a, nil
+}
+
+func (s *partitionsScreen) explainEmptyList(a *answer, resp *coordsvcv1.ListPartitionsResponse) {
+	a.Headline = plainHeadline("No internal topic is visible")
+	if s.kind != nil {
+		a.Headline = plainHeadline("The internal topic for " + s.kind.Noun + "s is not visible")
+	}
+	if len(resp.GetGaps()) > 0 || len(resp.GetWarnings()) > 0 {
+		a.Tone = warn
+		return
+	}
+	a.Cause = "Kafka tries to create each internal topic when a client first needs it. " +
+		"If a client is already waiting, look up its id on the Overview page to find out why."
+}
+
+// summarize sets the headline, which counts the partitions in the worst state.
+func (s *partitionsScreen) summarize(a *answer, all partitions) {
+	noun := "coordinator partition"
+	total := english.Count(len(all), noun)
+	if s.kind != nil {
+		total += " for " + s.kind.Noun + "s"
+	}
+	share := func(some partitions) string {
+		return english.Number(len(some)) + " of " + total + english.Form(len(some), " is", " are")
+	}
+
+	failing := all.where(isFailing)
+	unchecked := all.inState(stateNotChecked)
+	underReplicated := all.inState(columnUnderReplicated)
+	var text string
+	switch {
+	case failing != nil:
+		a.Tone, text = bad, share(failing)+" failing"
+	case unchecked != nil:
+		a.Tone, text = warn, fmt.Sprintf("coordsvc could not check %s of %s", english.Number(len(unchecked)), total)
+	case underReplicated != nil:
+		a.Tone, text = warn, share(underReplicated)+" under-replicated"
+	default:
+		text = english.Form(len(all), "The only "+noun+" is healthy", "All "+total+" are healthy")
+	}
+	a.Headline = plainHeadline(text)
+	a.Cause = "Each key belongs to one partition of an internal topic, and the leader of that partition coordinates the key."
+}
+
+// choices returns the links that select a key type.
+func (s *partitionsScreen) choices(p *page) []choice {
+	list := []choice{{link{"All", p.Link("partitions")}, s.kind == nil}}
+	for _, kind := range allKinds {
+		text := english.Capitalized(kind.Noun) + "s"
+		list = append(list, choice{link{text, p.Link("partitions", "keyType", kind.Type)}, s.kind == kind})
+	}
+	return list
+}
+
+func (s *partitionsScreen) copies(p *page, resp *coordsvcv1.ListPartitionsResponse) *copies {
+	var flags []string
+	params := p.query()
+	if s.kind != nil {
+		flags = []string{"--type", strings.ToLower(s.kind.Type.String())} // this command's default is all types, not groups
+		params.Set("keyType", s.kind.Type.String())
+	}
+	return &copies{"partitions", p.command("partitions", nil, flags...), p.curl("/v1/partitions", params), resp}
+}
+
+// problemsOf returns one notice for each distinct problem and warning of the partitions, worst first.
+func problemsOf(all partitions) (list []notice) {
+	var problems []string
+	for _, p := range all.worstFirst() {
+		if p.GetProblem() == "" || slices.Contains(problems, p.GetProblem()) {
+			continue
+		}
+		problems = append(problems, p.GetProblem())
+		same := all.where(func(other *partition) bool { return other.GetProblem() == p.GetProblem() })
+		n := notice{Tone: warn, Lead: same.names() + ":", Text: p.GetProblem(), More: p.GetAdvice()}
+		if partitionState(p).Tone == bad {
+			n.Tone = bad
+		}
+		list = append(list, n)
+	}
+	return append(list, partitionWarnings(all)...)
+}
+
+// cutOffNotices warns about the brokers whose metadata is out of date, because their partitions can look healthy.
+func cutOffNotices(brokers []*coordsvcv1.BrokerHealth) (list []notice) {
+	for _, b := range brokers {
+		if stateOf(b) == stateCutOff {
+			lead := brokersAre([]int32{b.GetNodeId()}, "cut off")
+			list = append(list, notice{Tone: warn, Lead: lead, Text: sentence(b.GetCause()), More: b.GetAdvice()})
+		}
+	}
+	return list
+}

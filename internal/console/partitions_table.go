@@ -1,0 +1,124 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+type partitionList struct {
+	Choices []choice
+	Tables  []partitionTable
+}
+
+// A choice is one of several links that switch between the views of a page.
+type choice struct {
+	link
+	Current bool
+}
+
+// A partitionTable lists the partitions of one internal topic.
+type partitionTable struct {
+	Topic     string
+	Kind      *keyKind
+	Rows      []partitionRow
+	Reordered bool // the rows are not in the order of their numbers
+}
+
+type partitionRow struct {
+	Number                            int32
+	State                             mark
+	Leader, Replicas, InSync, Offline string
+	Keys                              link
+	IfLeaderStops                     mark
+}
+
+// failingStates maps each value of KeyPartition.health that means a failure to the icon and text that show it.
+var failingStates = map[string]mark{
+	"NO_LEADER":        {bad, "No leader"},
+	"LEADER_SILENT":    {bad, "Leader silent"},
+	"NOT_SERVED":       {bad, "Not served"},
+	"LISTENER_MISSING": {bad, "Listener missing"},
+	"LOADING":          {warn, "Loading"},
+	commitsFail:        columnCommitsFail,
+}
+
+func isFailing(p *partition) bool {
+	_, failing := failingStates[p.GetHealth()]
+	return failing
+}
+
+// partitionState is like [columnKind], but says why a partition is unavailable.
+func partitionState(p *partition) mark { return cmp.Or(failingStates[p.GetHealth()], columnKind(p)) }
+
+func (list partitions) inState(state mark) partitions {
+	return list.where(func(p *partition) bool { return partitionState(p) == state })
+}
+
+func (list partitions) worstFirst() partitions {
+	rank := func(p *partition) int { return slices.Index(columnKinds, columnKind(p)) }
+	return slices.SortedStableFunc(slices.Values(list), func(a, b *partition) int { return rank(a) - rank(b) })
+}
+
+func partitionTables(p *page, all partitions) (tables []partitionTable) {
+	for _, kind := range allKinds {
+		list := all.of(kind)
+		if list == nil {
+			continue
+		}
+		sorted := list.worstFirst()
+		table := partitionTable{Topic: list[0].GetTopic(), Kind: kind, Reordered: !slices.Equal(list, sorted)}
+		for _, part := range sorted {
+			table.Rows = append(table.Rows, newPartitionRow(p, kind, part))
+		}
+		tables = append(tables, table)
+	}
+	return tables
+}
+
+func newPartitionRow(p *page, kind *keyKind, part *partition) partitionRow {
+	row := partitionRow{
+		Number:        part.GetPartition(),
+		State:         partitionState(part),
+		Leader:        "none",
+		Replicas:      nodeList(decimals(part.GetReplicas())),
+		InSync:        nodeList(decimals(part.GetInSync())),
+		Offline:       nodeList(offlineReplicas(part)),
+		Keys:          link{atLeast(int(part.GetKeys()), keysUnknown(part)), p.keysLink(kind, partitions{part})},
+		IfLeaderStops: ifLeaderStops(part),
+	}
+	if !leaderless(part) {
+		row.Leader = decimal(part.GetLeader())
+	}
+	return row
+}
+
+func nodeList(nodes []string) string { return cmp.Or(strings.Join(nodes, ", "), "none") }
+
+// offlineReplicas adds "(disk)" to a replica whose broker is running, but whose log directory has failed.
+func offlineReplicas(p *partition) []string {
+	texts := decimals(p.GetOffline())
+	for i, node := range p.GetOffline() {
+		if slices.Contains(p.GetOnFailedDisk(), node) {
+			texts[i] += " (disk)"
+		}
+	}
+	return texts
+}
+
+func ifLeaderStops(p *partition) mark {
+	switch fate := p.GetFate(); {
+	case leaderless(p):
+		return mark{info, "–"}
+	case fate == coordsvcv1.Fate_MOVES:
+		return mark{moves, "Broker " + decimal(p.GetNextLeader()) + " would take over"}
+	case fate == coordsvcv1.Fate_COMMITS_FAIL:
+		return mark{warn, "Commits would fail"}
+	case fate == coordsvcv1.Fate_NO_COORDINATOR:
+		return mark{bad, "No broker would take over"}
+	default:
+		return mark{info, "–"}
+	}
+}
