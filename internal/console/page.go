@@ -95,7 +95,7 @@ func (p *page) open() (screen, error) {
 	}
 	entry, ok := screens[p.Screen]
 	if !ok {
-		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
+		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop, partitions and keys")
 	}
 
 	if p.IsStart() {
