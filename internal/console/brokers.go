@@ -130,8 +130,8 @@ var brokerOrders = map[string]struct {
 }{
 	"state":        {"descending", func(a, b *brokerRow) int { return severity[b.State.Tone] - severity[a.State.Tone] }},
 	"broker":       {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Node, b.Node) }},
-	"rack":         {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Rack, b.Rack) }},
-	"release":      {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Release, b.Release) }},
+	"rack":         {"ascending", func(a, b *brokerRow) int { return compareByNumbers(a.Rack, b.Rack) }},
+	"release":      {"ascending", func(a, b *brokerRow) int { return compareVersions(a.Release, b.Release) }},
 	"groups":       {"descending", func(a, b *brokerRow) int { return b.Loads[0].keys - a.Loads[0].keys }},
 	"transactions": {"descending", func(a, b *brokerRow) int { return b.Loads[1].keys - a.Loads[1].keys }},
 	"verdict":      {"descending", func(a, b *brokerRow) int { return severity[b.Verdict.Tone] - severity[a.Verdict.Tone] }},
@@ -166,9 +166,10 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	for column := range listedKinds {
 		table.addLoads(column, resp)
 	}
+	failure := table.outage(resp)
 	a := &answer{
-		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices:   slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
+		Headline: plainHeadline(table.headline(failure.clause)), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
+		Notices:   slices.Concat(failure.notices, addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	a.addWarnings(resp.GetWarnings())
@@ -182,6 +183,9 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		table.sort = "state"
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)
+	if severity[failure.tone] > severity[a.Tone] {
+		a.Tone = failure.tone
+	}
 	return a, nil
 }
 
@@ -313,13 +317,15 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 // the load is.
 func (t *brokerTable) allHealthy(resp *coordsvcv1.ListPartitionsResponse) bool {
 	fails := func(p *partition) bool { return p.GetHealth() != "HEALTHY" && p.GetProblem() != "" }
-	return len(t.inState(stateUp)) == len(t.Rows) && !slices.ContainsFunc(resp.GetPartitions(), fails)
+	return t.allUp() && !slices.ContainsFunc(resp.GetPartitions(), fails)
 }
 
 func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
 	return !partitions(resp.GetPartitions()).of(kind).where(func(p *partition) bool { return !leaderless(p) }).notCounted() &&
 		!slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
+
+func (t *brokerTable) allUp() bool { return len(t.inState(stateUp)) == len(t.Rows) }
 
 func (t *brokerTable) inState(state mark) (nodes []int32) {
 	for _, row := range t.Rows {
@@ -331,10 +337,12 @@ func (t *brokerTable) inState(state mark) (nodes []int32) {
 }
 
 // headline says how many brokers are up. It also gives the state of each broker that is not up, because "2 of 3 brokers
-// are up" alone would suggest that the third is down.
-func (t *brokerTable) headline() string {
+// are up" alone would suggest that the third is down. It ends with the clause "trouble", unless that is empty.
+func (t *brokerTable) headline(trouble string) string {
 	n := len(t.inState(stateUp))
 	switch {
+	case t.allUp() && trouble != "":
+		return t.headline("") + ", but " + trouble
 	case n == 1 && len(t.Rows) == 1:
 		return "The only broker is up"
 	case n == 2 && len(t.Rows) == 2:
@@ -350,6 +358,9 @@ func (t *brokerTable) headline() string {
 	}
 	if nodes := t.inState(stateNotChecked); nodes != nil {
 		clauses = append(clauses, "coordsvc could not check "+nameBrokers(nodes))
+	}
+	if trouble != "" {
+		clauses = append(clauses, trouble)
 	}
 	last := len(clauses) - 1
 	clauses[last] = "and " + clauses[last]
@@ -387,11 +398,17 @@ type columnHead struct {
 	Column, Direction string // Direction is empty unless the table is sorted by this column
 }
 
-// Head returns the header of a column, which is a link that sorts the table by that column.
-func (t *brokerTable) Head(column, label string) columnHead {
-	head := columnHead{link: link{label, t.page.Link("brokers", "sort", column)}, Column: column}
-	if column == t.sort {
-		head.Direction = brokerOrders[column].direction
+// Heads returns the headers of the columns. Each is a link that sorts the table by its column.
+func (t *brokerTable) Heads() (heads []columnHead) {
+	for _, column := range []struct{ name, label string }{
+		{"state", "State"}, {"broker", "Broker"}, {"rack", "Rack"}, {"release", "Version"},
+		{"groups", "Groups"}, {"transactions", "Transactional ids"}, {"verdict", "Safe to stop?"},
+	} {
+		head := columnHead{link: link{column.label, t.page.Link("brokers", "sort", column.name)}, Column: column.name}
+		if column.name == t.sort {
+			head.Direction = brokerOrders[column.name].direction
+		}
+		heads = append(heads, head)
 	}
-	return head
+	return heads
 }

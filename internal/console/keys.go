@@ -14,9 +14,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// largestPage is the maximum number of keys in one ListKeys response.
-const largestPage = 10_000
-
 // keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name and state. The key counts
 // on other pages link to it.
 type keysScreen struct {
@@ -25,13 +22,14 @@ type keysScreen struct {
 	Boxes []checkbox
 
 	req  coordsvcv1.ListKeysRequest
-	part int32 // the number of keys in one API page, which the console splits into pages of maxRows keys
-	page int   // which of the console's pages to show within that API page, starting at 1
+	rows int // how many keys a page has
+	page int // starts at 1
 }
 
 type keyList struct {
-	Kind *keyKind
-	Rows []keyRow
+	Kind  *keyKind
+	Rows  []keyRow
+	Pager *pager // nil if the list has only one page
 }
 
 type keyRow struct {
@@ -52,7 +50,6 @@ func newKeyRow(p *page, kind *keyKind, key *coordsvcv1.CoordinatedKey) keyRow {
 
 func (s *keysScreen) read(p *page) error {
 	err := p.fill(&s.req, "page")
-	s.part = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
 	s.req.States = splitWords(s.req.GetStates())
 	s.Kind, s.Kinds, s.Boxes = p.chosenKind(), listedKinds, p.checkboxes()
@@ -62,13 +59,12 @@ func (s *keysScreen) read(p *page) error {
 	}
 
 	p.Summary = "All " + s.Kind.Noun + "s" + s.selection()
-	if s.page, _ = strconv.Atoi(cmp.Or(p.params.Get("page"), "1")); s.page < 1 {
+	number, err := strconv.ParseInt(cmp.Or(p.params.Get("page"), "1"), 10, 32)
+	if err != nil || number < 1 {
 		return &refusalError{"There is no such page", "The page parameter must be a number, starting at 1."}
 	}
-	s.req.PageSize = s.part
-	if s.part <= largestPage && s.page <= int(s.part)/maxRows {
-		s.req.PageSize = int32(s.page * maxRows)
-	}
+	s.page = int(number)
+	s.rows = min(int(cmp.Or(s.req.GetPageSize(), maxRows)), maxRows)
 	return nil
 }
 
@@ -98,7 +94,11 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return nil, &refusalError{"Kafka cannot list " + plural, "Choose groups or transactional ids."}
 	}
 
-	resp, err := p.api.ListKeys(ctx, &s.req)
+	if size := s.req.GetPageSize(); size < 0 || size > largestPage {
+		return nil, &refusalError{"coordsvc cannot list these " + plural, fmt.Sprintf("page_size: is %d; want 1 to %d.", size, largestPage)}
+	}
+
+	current, err := s.readPage(ctx, p, s.page)
 	if causeOf(err) == "TOPIC_CANNOT_BE_CREATED" {
 		return &answer{Tone: warn, Headline: plainHeadline("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
 	}
@@ -115,63 +115,25 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
 
+	resp := current.resp
 	a := &answer{Headline: plainHeadline(s.count(resp) + cmp.Or(s.selection(), p.In())), Unchecked: p.unchecked(resp.GetGaps())}
 	if resp.GetIncomplete() {
 		a.Tone = warn
 	}
-	resp.Keys = s.paginate(p, a, resp)
-	a.Copies = s.copies(p, resp)
-	if len(resp.GetKeys()) > 0 {
-		a.Keys = &keyList{Kind: s.Kind}
+	a.Copies = s.copies(p, current)
+	if len(resp.GetKeys()) == 0 {
+		return a, nil
+	}
+
+	a.Keys = &keyList{Kind: s.Kind, Pager: s.newPager(p, current)}
+	if a.Keys.Pager != nil {
+		a.Cause = a.Keys.Pager.Position + ", sorted by name."
 	}
 	for _, key := range resp.GetKeys() {
 		a.Keys.Rows = append(a.Keys.Rows, newKeyRow(p, s.Kind, key))
 	}
 	return a, nil
 }
-
-// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also adds the
-// navigation links to the answer and, if there are several pages, a sentence such as "Page 2 of 5, sorted by name".
-func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
-	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
-	current := min(s.page, pagesFor(len(keys)))
-	full := len(keys) == int(s.req.GetPageSize()) // long names can make the service return fewer keys than requested
-	partGoesOn := next != "" && full && len(keys) < int(s.part)
-
-	add := func(text, token string, number int) {
-		params := s.query(p, token)
-		params["pageSize"] = p.params["pageSize"] // only if the user has set it
-		params.Set("page", strconv.Itoa(number))
-		a.Links = append(a.Links, link{text, p.link("keys", params)})
-	}
-	if token != "" || current > 2 {
-		add("First page", "", 1)
-	}
-	if current > 1 {
-		add("Previous page", token, current-1)
-	}
-	if current < pagesFor(len(keys)) || partGoesOn {
-		add("Next page", token, current+1)
-	} else if next != "" {
-		add("Next page", next, 1)
-	}
-
-	switch {
-	// Leave out "Page x of y" if either number could be wrong:
-	//   - With a page token, the response starts somewhere in the middle of the list, so x is unknown.
-	//   - If more keys follow, y comes from TotalSize, which can include keys that the policy hides from this user. The
-	//     response reports such keys in Gaps, so y is unreliable unless Gaps is empty.
-	case token != "", next != "" && len(resp.GetGaps()) > 0:
-		a.Cause = "The list is sorted by name and has several pages."
-	case next != "":
-		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(int(resp.GetTotalSize())))
-	case len(keys) > maxRows:
-		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(len(keys)))
-	}
-	return keys[(current-1)*maxRows : min(current*maxRows, len(keys))]
-}
-
-func pagesFor(keys int) int { return max(1, (keys+maxRows-1)/maxRows) }
 
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0 && !resp.GetIncomplete(); {
@@ -187,7 +149,7 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 }
 
 func (s *keysScreen) query(p *page, token string) url.Values {
-	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.part)
+	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", cmp.Or(s.req.GetPageSize(), largestPage))
 	params["states"] = s.req.GetStates()
 	if s.req.GetContains() != "" {
 		params.Set("contains", s.req.GetContains())
@@ -198,7 +160,7 @@ func (s *keysScreen) query(p *page, token string) url.Values {
 	return params
 }
 
-func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies {
+func (s *keysScreen) copies(p *page, current *keyPage) *copies {
 	flags := s.Kind.flags()
 	for _, node := range s.req.GetNodeIds() {
 		flags = append(flags, "--broker", decimal(node))
@@ -212,5 +174,16 @@ func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies 
 	for _, state := range s.req.GetStates() {
 		flags = append(flags, "--state="+state)
 	}
-	return &copies{"keys", p.command("keys", nil, flags...), p.curl("/v1/keys", s.query(p, s.req.GetPageToken())), resp}
+	c := &copies{name: "keys", command: p.command("keys", nil, flags...), resp: (*coordsvcv1.ListKeysResponse)(nil)}
+	if current.joined { // no single call returns this page
+		return c
+	}
+
+	params := s.query(p, current.token)
+	if current.of > 1 {
+		params.Set("pageSize", strconv.Itoa(s.rows))
+	}
+	c.curl = p.curl("/v1/keys", params)
+	c.resp = current.resp
+	return c
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -18,14 +17,11 @@ type partitionsScreen struct {
 }
 
 func (s *partitionsScreen) read(p *page) error {
-	var given coordsvcv1.ListPartitionsRequest
-	err := p.fill(&given)
-	// The other fields only decide which brokers are safe to stop, which this page doesn't show.
-	s.req.Cluster = given.GetCluster()
-	s.req.KeyType = given.GetKeyType()
-	s.req.Timeout = given.GetTimeout()
-	if given.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
-		s.kind = kindOf(given.GetKeyType())
+	// The exceptions only decide which brokers are safe to stop, which this page doesn't show.
+	p.unused = slices.Clone(exceptions)
+	err := p.fill(&s.req, exceptions...)
+	if s.req.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
+		s.kind = kindOf(s.req.GetKeyType())
 	}
 	return err
 }
@@ -93,7 +89,7 @@ func (s *partitionsScreen) summarize(a *answer, all partitions) {
 	case failing != nil:
 		a.Tone, text = bad, share(failing)+" failing"
 	case unchecked != nil:
-		a.Tone, text = warn, fmt.Sprintf("coordsvc could not check %s of %s", english.Number(len(unchecked)), total)
+		a.Tone, text = warn, "coordsvc could not check "+english.Number(len(unchecked))+" of "+total
 	case underReplicated != nil:
 		a.Tone, text = warn, share(underReplicated)+" under-replicated"
 	default:

@@ -24,7 +24,7 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 			b.signIn(consoletest.OnCall)
 			require.Empty(t, eval[string](b, "document.cookie"))
 
-			b.follow(`nav [href*=brokers]`, "All 3 brokers are up")
+			b.follow(`nav [href*=brokers]`, "All 3 brokers are up, but 1 coordinator partition is failing")
 			b.follow(`.stops [href$="nodeIds=2"]`, "NOT SAFE to stop broker 2")
 			require.Equal(t, script, eval[bool](b, `document.querySelector(".command button").checkVisibility()`))
 			b.follow(`#question button`, "NOT SAFE to stop broker 2")

@@ -31,7 +31,18 @@ const faults = `(() => {
   const behind = (e, color = getComputedStyle(e).backgroundColor) => color.startsWith("rgba") ? behind(e.parentElement) : color;
   const faint = (e, ratio = light(getComputedStyle(e).color) / light(behind(e))) => Math.max(ratio, 1 / ratio) < 4.5;
   const columns = (row) => [...row.cells].filter((e) => e.checkVisibility()).map((e) => e.cellIndex).join();
+  const lines = (node, from, to, range = new Range()) => {
+    range.setStart(node, from);
+    range.setEnd(node, to);
+    return new Set([...range.getClientRects()].filter((r) => r.width).map((r) => Math.round(r.top))).size;
+  };
+  const texts = (e) => [...e.childNodes].filter((n) => n.nodeType === Node.TEXT_NODE);
+  const breaksPort = (n) => [...n.data.matchAll(/.:\d{4,5}\b/g)].some((m) => lines(n, m.index, m.index + m[0].length) > 1);
+  const squeezed = (n) => n.length < 500 && lines(n, 0, n.length) > 1 + n.length / 10;
   return Object.entries({
+    "breaks inside the port": all("main :not(pre, pre *, svg, svg *)").filter((e) => texts(e).some(breaksPort)),
+    "a few letters per line": all(".key bdi").filter((e) => texts(e).some(squeezed)),
+    "sticks out of its cell": all("td, th").filter((e) => !e.matches(".load") && e.scrollWidth > e.clientWidth + 1),
     "scrolls sideways": all("html").filter((e) => e.scrollWidth > e.clientWidth),
     "low contrast": all("body :not(svg, svg *)").filter((e) => e.textContent.trim() && faint(e)),
     "no label": all("input, textarea").filter((e) => !e.labels.length),
@@ -44,11 +55,11 @@ const faults = `(() => {
   }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
 })()`
 
-// look checks the current page for layout and accessibility problems at three widths, in light and in dark mode. With
+// look checks the current page for layout and accessibility problems at several widths, in light and in dark mode. With
 // -pictures, it also saves screenshots.
 func (b *tab) look(name string) {
 	b.await(complete)
-	for _, width := range []int64{390, 1000, 1280} {
+	for _, width := range []int64{320, 390, 768, 1000, 1280} {
 		for _, scheme := range []string{"dark", "light"} {
 			call(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
 			b.do(chromedp.EmulateViewport(width, 800))
@@ -73,32 +84,37 @@ var views = map[string]string{
 	"start-hidden":  "lookup?cluster=hidden",
 	"find": "lookup?cluster=outage&keys=" + strings.ReplaceAll("orders payments billing-daily billing-invoices billing-export billing-ledger "+
 		"checkout fraud-mailer invoices-archive audit-trail shipping-labels returns-export orders-projector", " ", "&keys="),
-	"find-empty":     "lookup?cluster=empty&keys=a&keys=b",
-	"find-invalid":   "lookup?cluster=staging&keyType=SHARE&keys=a&keys=b",
-	"explain":        "explain?cluster=staging&key=orders",
-	"explain-down":   "explain?cluster=outage&key=billing-daily",
-	"explain-crash":  "explain?cluster=crashed&key=billing-daily",
-	"explain-denied": "explain?cluster=prod-us&key=audit-trail",
-	"explain-long":   "explain?cluster=staging&key=%E2%80%AE" + strings.Repeat("W", 32_000),
-	"brokers":        "brokers?cluster=prod-eu",
-	"brokers-30":     "brokers?cluster=prod-us",
-	"brokers-down":   "brokers?cluster=outage",
-	"brokers-crash":  "brokers?cluster=crashed",
-	"brokers-empty":  "brokers?cluster=empty",
-	"brokers-hidden": "brokers?cluster=hidden",
-	"stop-not-safe":  "ok-to-stop?cluster=prod-eu&nodeIds=2",
-	"stop-safe":      "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
-	"stop-wait":      "ok-to-stop?cluster=retired&nodeIds=2&ignoreTopics=scratch-*",
-	"stop-unknown":   "ok-to-stop?cluster=hidden&nodeIds=2",
-	"stop-all":       "ok-to-stop?cluster=outage&nodeIds=1,3",
-	"stop-outage":    "ok-to-stop?cluster=outage&nodeIds=3",
-	"stop-empty":     "ok-to-stop?cluster=empty&nodeIds=2",
-	"keys":           "keys?cluster=staging",
-	"keys-30":        "keys?cluster=prod-us&nodeIds=2",
-	"keys-500":       "keys?cluster=prod-us",
-	"keys-empty":     "keys?cluster=empty",
-	"unreachable":    "lookup?cluster=gone",
-	"which-cluster":  "ok-to-stop?nodeIds=2",
+	"find-empty":        "lookup?cluster=empty&keys=a&keys=b",
+	"find-invalid":      "lookup?cluster=staging&keyType=SHARE&keys=a&keys=b",
+	"explain":           "explain?cluster=staging&key=orders",
+	"explain-down":      "explain?cluster=outage&key=billing-daily",
+	"explain-crash":     "explain?cluster=crashed&key=billing-daily",
+	"explain-denied":    "explain?cluster=prod-us&key=audit-trail",
+	"explain-long":      "explain?cluster=staging&key=%E2%80%AE" + strings.Repeat("W", 32_000),
+	"brokers":           "brokers?cluster=prod-eu",
+	"brokers-30":        "brokers?cluster=prod-us",
+	"brokers-down":      "brokers?cluster=outage",
+	"brokers-crash":     "brokers?cluster=crashed",
+	"brokers-empty":     "brokers?cluster=empty",
+	"brokers-hidden":    "brokers?cluster=hidden",
+	"partitions":        "partitions?cluster=staging",
+	"partitions-30":     "partitions?cluster=prod-us&keyType=TRANSACTION",
+	"partitions-down":   "partitions?cluster=outage&keyType=GROUP",
+	"partitions-hidden": "partitions?cluster=hidden",
+	"stop-not-safe":     "ok-to-stop?cluster=prod-eu&nodeIds=2",
+	"stop-safe":         "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
+	"stop-wait":         "ok-to-stop?cluster=retired&nodeIds=2&ignoreTopics=scratch-*",
+	"stop-unknown":      "ok-to-stop?cluster=hidden&nodeIds=2",
+	"stop-all":          "ok-to-stop?cluster=outage&nodeIds=1,3",
+	"stop-outage":       "ok-to-stop?cluster=outage&nodeIds=3",
+	"stop-empty":        "ok-to-stop?cluster=empty&nodeIds=2",
+	"keys":              "keys?cluster=staging",
+	"keys-30":           "keys?cluster=prod-us&nodeIds=2",
+	"keys-500":          "keys?cluster=prod-us",
+	"keys-page-3":       "keys?cluster=prod-eu&pageSize=10&page=3",
+	"keys-empty":        "keys?cluster=empty",
+	"unreachable":       "lookup?cluster=gone",
+	"which-cluster":     "ok-to-stop?nodeIds=2",
 }
 
 func TestConsoleScreensPassLayoutAndAccessibilityChecks(t *testing.T) {
@@ -121,6 +137,10 @@ func TestWebConsolePassesLayoutAndAccessibilityChecksDuringKafkaOutages(t *testi
 	b.signIn(consoletest.OnCall)
 	outages := map[string]string{"explain-two-down": "explain?cluster=two-down&key=billing-daily"}
 	outages["stop-no-quorum"] = "ok-to-stop?cluster=two-down&nodeIds=1"
+	outages["partitions-two-down"] = "partitions?cluster=two-down&keyType=GROUP"
+	outages["partitions-large"] = "partitions?cluster=large-outage&keyType=GROUP"
+	outages["stop-large"] = "ok-to-stop?cluster=large-outage&nodeIds=13"
+	outages["keys-large"] = "keys?cluster=large&pageSize=10"
 	for _, cluster := range []string{"two-down", "cut-off", "behind", "large", "large-outage"} {
 		outages["start-"+cluster] = "lookup?cluster=" + cluster
 		outages["brokers-"+cluster] = "brokers?cluster=" + cluster

@@ -1,0 +1,74 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// A trouble is something that is wrong with the cluster now, and that the states of the brokers don't show.
+type trouble struct {
+	reason string // the name of the StopReason that reports it
+	tone   tone
+	clause string // completes the headline "All 3 brokers are up, but"
+	// needsNotice is set if no notice about a broker or a coordinator partition explains the trouble.
+	needsNotice bool
+}
+
+// These lists have the reasons that describe the present, as opposed to the effect of a stop, worst first.
+var (
+	controllerTroubles = []trouble{
+		{"ZOOKEEPER_SILENT", bad, "ZooKeeper is probably down", true},
+		{"QUORUM_SILENT", bad, "the controller quorum is not responding", true},
+		{"NO_CONTROLLER", bad, "the cluster has no active controller", true},
+	}
+	otherTroubles = []trouble{
+		{"DISK_FAILED", bad, "a disk has failed", false},
+		{"ALREADY_FAILING", bad, "some partitions are offline or reject writes", true},
+		{"LOADING", warn, "some coordinators are still loading", false},
+	}
+)
+
+// An outage is the part of the brokers page that keeps it from looking calm while the cluster fails. It is the zero value
+// if there is nothing to add.
+type outage struct {
+	tone    tone
+	clause  string
+	notices []notice
+}
+
+// outage returns the worst trouble. If a broker is not up, the headline is alarming already, and that broker is the likely
+// cause of failing partitions. Only trouble with the controllers is then worth adding.
+func (t *brokerTable) outage(resp *coordsvcv1.ListPartitionsResponse) outage {
+	if found := firstReported(controllerTroubles, resp); found.clause != "" || !t.allUp() {
+		return found
+	}
+
+	n := len(partitions(resp.GetPartitions()).where(isFailing))
+	if n == 0 {
+		return firstReported(otherTroubles, resp)
+	}
+	return outage{tone: bad, clause: english.Count(n, "coordinator partition") + english.Form(n, " is", " are") + " failing"}
+}
+
+// firstReported returns the first of the troubles that a broker's verdict reports as a fact.
+func firstReported(troubles []trouble, resp *coordsvcv1.ListPartitionsResponse) outage {
+	var reasons []*coordsvcv1.StopReason
+	for _, b := range resp.GetBrokers() {
+		reasons = append(reasons, b.GetReasons()...)
+	}
+
+	for _, t := range troubles {
+		i := slices.IndexFunc(reasons, func(r *coordsvcv1.StopReason) bool { return r.GetName() == t.reason && r.GetKnown() })
+		if i < 0 {
+			continue
+		}
+		found := outage{tone: t.tone, clause: t.clause}
+		if t.needsNotice {
+			found.notices = []notice{{Tone: t.tone, Lead: sentence(reasons[i].GetMessage()), Text: reasons[i].GetAdvice()}}
+		}
+		return found
+	}
+	return outage{}
+}
