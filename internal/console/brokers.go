@@ -337,7 +337,7 @@ func (t *brokerTable) inState(state mark) (nodes []int32) {
 }
 
 // headline says how many brokers are up. It also gives the state of each broker that is not up, because "2 of 3 brokers
-// are up" alone would suggest that the third is down. It ends with the clause "trouble", unless that is empty.
+// are up" alone would suggest that the third is down. If all are up, it adds the clause "trouble".
 func (t *brokerTable) headline(trouble string) string {
 	n := len(t.inState(stateUp))
 	switch {
@@ -358,9 +358,6 @@ func (t *brokerTable) headline(trouble string) string {
 	}
 	if nodes := t.inState(stateNotChecked); nodes != nil {
 		clauses = append(clauses, "coordsvc could not check "+nameBrokers(nodes))
-	}
-	if trouble != "" {
-		clauses = append(clauses, trouble)
 	}
 	last := len(clauses) - 1
 	clauses[last] = "and " + clauses[last]

@@ -39,7 +39,7 @@ type outage struct {
 }
 
 // outage returns the worst trouble. If a broker is not up, the headline is alarming already, and that broker is the likely
-// cause of failing partitions. Only trouble with the controllers is then worth adding.
+// cause of failing partitions. Only trouble with the controllers then gets a notice.
 func (t *brokerTable) outage(resp *coordsvcv1.ListPartitionsResponse) outage {
 	if found := firstReported(controllerTroubles, resp); found.clause != "" || !t.allUp() {
 		return found

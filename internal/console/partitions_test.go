@@ -1,0 +1,69 @@
+package console_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+func TestPartitionsPageShowsTheLeadersAndReplicasThatTheAPIReturns(t *testing.T) {
+	simulateCluster(t, democluster.Scene("prod-us"), func(t *testing.T, c client) {
+		for query, count := range map[string]int{"": 150, "?keyType=GROUP": 50, "?keyType=TRANSACTION": 50, "?keyType=SHARE": 50} {
+			var api struct {
+				Partitions []struct {
+					Partition, Leader int
+					Replicas, InSync  []int
+				}
+			}
+			require.NoError(t, json.Unmarshal([]byte(c.get("/v1/partitions"+query).html), &api))
+			require.Len(t, api.Partitions, count)
+
+			var want, got []string
+			for _, p := range api.Partitions {
+				want = append(want, fmt.Sprintf("%d [%d] %v %v", p.Partition, p.Leader, p.Replicas, p.InSync))
+			}
+			page := c.get("partitions" + query)
+			cells := func(label string) []string { return page.findAll(`data-label="` + label + `">(?:<b>)?([^<]*)`) }
+			leaders, replicas, inSync := cells("Leader"), cells("Replicas"), cells("In sync")
+			for i, number := range cells("Partition") {
+				row := fmt.Sprintf("%s [%s] [%s] [%s]", number, leaders[i], replicas[i], inSync[i])
+				got = append(got, strings.ReplaceAll(row, ",", ""))
+			}
+			require.ElementsMatch(t, want, got, query)
+		}
+	})
+}
+
+func TestPartitionsPageSaysWhatFailsAndWhy(t *testing.T) {
+	for _, test := range []struct {
+		scene, query, tone string
+		texts              []string
+	}{
+		{"staging", "", "", []string{"All 150 coordinator partitions are healthy", "coordsvc partitions --cluster prod --server",
+			"Groups in __consumer_offsets", "0 Healthy 1 1, 2, 3 1, 2, 3 none", "Broker 2 would take over", "__transaction_state", "__share_group_state"}},
+		{"staging", "?keyType=share", "", []string{"All 50 coordinator partitions for share partitions are healthy", "--type share", "none unknown Broker 2"}},
+		{"outage", "?keyType=GROUP", "bad", []string{"3 of 50 coordinator partitions for groups are failing", "--type group",
+			"__consumer_offsets-43: Broker 2 has the only in-sync replica and is down.", "Start broker 2.", "If the leader stops 43 No leader none", "4 Commits fail"}},
+		{"failed-disk", "", "warn", []string{"1 of 150 coordinator partitions is under-replicated", "43 Under-replicated", "1 (disk)"}},
+		{"one-replica", "", "warn", []string{"The partition has only one replica", "No broker would take over"}},
+		{"no-quorum", "", "warn", []string{"coordsvc could not check 150 of 150", "The controller quorum is not responding", "0 Not checked"}},
+		{"behind", "", "warn", []string{"Broker 1 is cut off."}},
+		{"empty", "", "", []string{"No internal topic is visible", "when a client first needs it"}},
+		{"hidden", "?keyType=GROUP", "warn", []string{"The internal topic for groups is not visible", "Could not check"}},
+	} {
+		t.Run(test.scene+test.query, func(t *testing.T) {
+			simulateCluster(t, democluster.Scene(test.scene), func(t *testing.T, c client) {
+				page := c.get("partitions" + test.query)
+				page.requireText(t, http.StatusOK, test.texts...)
+				_, tone := page.headline()
+				require.Equal(t, test.tone, tone)
+			})
+		})
+	}
+}
