@@ -173,6 +173,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.redirect(strings.TrimSuffix(startLink(r)+"?"+r.URL.RawQuery, "?"))
 	case isGetOrHead(r) && isAsset(p.Screen):
 		serveAsset(w, r, p.Screen)
+	case isGetOrHead(r) && p.Screen == "noscript.css":
+		p.preventRestore()
 	case isGetOrHead(r):
 		p.serve()
 	case r.Method != http.MethodPost:

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"crypto/rand"
 	"net/http"
 	"strconv"
 	"strings"
@@ -124,8 +125,18 @@ func (p *page) signIn() {
 
 func (p *page) signOut() {
 	p.setSession("")
-	p.w.Header().Set("Clear-Site-Data", `"cache"`) // for browsers without console.js; it works only on secure origins
+	p.w.Header().Set("Clear-Site-Data", `"cache"`) // browsers obey this only on secure origins, so no page relies on it
 	p.redirect(p.Base + "lookup")
+}
+
+// preventRestore serves an empty stylesheet, which a page loads if console.js can't run. The response changes a cookie,
+// because Chromium doesn't restore a no-store page from its back/forward cache after such a change.
+func (p *page) preventRestore() {
+	p.w.Header().Set("Content-Type", assetTypes["console.css"])
+	http.SetCookie(p.w, &http.Cookie{
+		Name: "coordsvc-no-restore", Value: rand.Text(),
+		HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: p.encrypted(),
+	})
 }
 
 // Next returns the link that the browser goes to after signing in. It always leads to a screen of the console.

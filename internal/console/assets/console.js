@@ -26,7 +26,9 @@ const resendURL = document.querySelector("[data-resend-url]")?.dataset.resendUrl
 if (resendURL) {
   const form = document.getElementById("question").cloneNode(true);
   form.reset(); // the user may have typed while the page was loading
-  history.replaceState({ action: form.action, fields: [...new FormData(form)] }, "", resendURL);
+  const state = { action: form.action, fields: [...new FormData(form)] };
+  history.replaceState(state, "", resendURL);
+  addEventListener("hashchange", () => history.replaceState(state, "")); // a jump within the page adds an entry
 } else if (history.state?.fields && document.querySelector("[data-resend]")) {
   const form = Object.assign(document.createElement("form"), { method: "post", action: history.state.action });
   for (const [name, value] of history.state.fields) {
