@@ -55,14 +55,17 @@ func (p *page) whichCluster() *answer {
 type clusterLink struct {
 	link
 	Current, Reachable bool
+	// Action is set if the question is too long for the link. The menu then submits the page's form to this URL.
+	Action string
 }
 
 // Clusters returns the entries of the cluster menu.
 func (p *page) Clusters() []clusterLink {
 	screen, params := "lookup", url.Values{}
+	fits := len(p.Self()) <= maxLinkBytes
 	if p.Tab != "" {
 		screen = p.Screen
-		if len(p.Self()) <= maxLinkBytes {
+		if fits {
 			maps.Copy(params, p.params)
 			params.Del("pageToken")
 			params.Del("page")
@@ -71,7 +74,13 @@ func (p *page) Clusters() []clusterLink {
 	var links []clusterLink
 	for _, c := range p.clusters {
 		params.Set("cluster", c.GetName())
-		links = append(links, clusterLink{link{cmp.Or(c.GetName(), unnamed), p.link(screen, params)}, c == p.Cluster, c.GetReachable()})
+		entry := clusterLink{link: link{cmp.Or(c.GetName(), unnamed), p.link(screen, params)}, Current: c == p.Cluster, Reachable: c.GetReachable()}
+		if !fits && p.Form != nil {
+			inOther := *p
+			inOther.Cluster = c
+			entry.Action = inOther.Action()
+		}
+		links = append(links, entry)
 	}
 	return links
 }
