@@ -8,6 +8,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,6 +34,9 @@ type tab struct {
 	reports chan string
 }
 
+// insecureHost is a name for the test's server that the browser doesn't treat as a secure origin, unlike 127.0.0.1.
+const insecureHost = "console.test"
+
 func newTab(t testing.TB) *tab { return newTabAt(t, consoletest.Start(t)) }
 
 // newTabAt opens a browser tab on the web console that site serves. Like some Ingresses, a proxy in between serves the
@@ -52,6 +56,8 @@ func newTabAt(t testing.TB, site *consoletest.Site) *tab {
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.WSURLReadTimeout(2*time.Minute),
 		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("host-resolver-rules", "MAP "+insecureHost+" 127.0.0.1"), chromedp.Flag("no-proxy-server", true),
+		chromedp.Flag("disable-back-forward-cache", false), // users have this cache, and it can show an old answer
 		chromedp.Flag("disable-dev-shm-usage", false))...) // make Chromium use /dev/shm, as on a desktop, even if it is small
 	t.Cleanup(cancel)
 	reports := make(chan string, 1)
@@ -62,8 +68,10 @@ func newTabAt(t testing.TB, site *consoletest.Site) *tab {
 		case *runtime.EventExceptionThrown:
 			t.Errorf("the script threw: %+v", e.ExceptionDetails.Exception)
 		case *log.EventEntryAdded:
-			// Ignore network errors, because some pages are meant to return a status such as 401.
-			if e.Entry.Level == "error" && e.Entry.Source != "network" {
+			// Ignore network errors, because some pages are meant to return a status such as 401. On an insecure origin,
+			// the browser also reports that it ignores Clear-Site-Data.
+			isExpected := e.Entry.Source == "network" || strings.HasSuffix(e.Entry.Text, "/sign-out': Not supported for insecure origins.")
+			if e.Entry.Level == "error" && !isExpected {
 				t.Errorf("the browser logged: %s", e.Entry.Text)
 			}
 		}

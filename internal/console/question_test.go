@@ -1,0 +1,119 @@
+package console_test
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/server"
+)
+
+func TestConsoleAndRESTAcceptTheSameBrackets(t *testing.T) {
+	c := startAsOnCall(t)
+	for query, want := range map[string]int{
+		"keys[]=a": http.StatusOK, "keys[0]=a&keys[1]=b": http.StatusOK, "keys=a&keys[7]=b": http.StatusOK,
+		"keys=a&keys[0][0]=b": http.StatusBadRequest, "key[]=a": http.StatusBadRequest, "keys[]=": http.StatusBadRequest,
+		"keys[x]=a": http.StatusBadRequest, "keys=a&keyType[]=GROUP": http.StatusBadRequest, "keys=a&timeout[0]=5s": http.StatusBadRequest,
+	} {
+		assert.Equal(t, want, c.get("/v1/coordinators?cluster=staging&"+query).status, query)
+		assert.Equal(t, want, c.get("lookup?cluster=staging&"+query).status, query)
+	}
+	c.get("explain?cluster=staging&key[]=a").requireText(t, http.StatusBadRequest, "key is not a list")
+	c.get("ok-to-stop?cluster=prod-us&node_ids[0]=1&nodeIds[]=4").requireText(t, http.StatusOK, "to stop brokers 1 and 4")
+}
+
+func TestFormKeepsItsOtherFieldsAfterAMistake(t *testing.T) {
+	c := startAsOnCall(t)
+	for _, mistake := range []string{"partitions=4-9", "timeout=soon", "colour=red", "states[0][0]=x", "page=0", "pageSize=x"} {
+		page := c.get("keys?cluster=staging&key_type=transaction&contains=bill&states=Ongoing&node_ids=2&" + mistake)
+		require.Equal(t, http.StatusBadRequest, page.status, mistake)
+		require.Equal(t, []string{"TRANSACTION", "2"}, page.findAll(`value="(\w+)" checked`), mistake)
+		require.Equal(t, []string{"bill", "Ongoing"}, page.findAll(`name="(?:contains|states)" value="([^"]*)"`), mistake)
+	}
+	for _, screen := range []string{"lookup", "ok-to-stop"} {
+		page := c.post(screen+"?cluster=staging", url.Values{"ignoreTopics": {"a, b"}, "ignoreBrokers": {"x"}, "ignoreQuorum": {"true"}})
+		require.Equal(t, http.StatusBadRequest, page.status, screen)
+		require.Equal(t, []string{"a, b", "x"}, page.findAll(`name="ignore(?:Topics|Brokers)" value="([^"]*)"`), screen)
+		require.Contains(t, page.html, `name="ignoreQuorum" value="true" checked`, screen)
+	}
+}
+
+func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
+	c := startAsOnCall(t)
+	for _, path := range []string{"lookup?", "lookup?keys=a&", "explain?key=a&", "brokers?", "ok-to-stop?nodeIds=2&", "keys?"} {
+		page := c.get(path + "cluster=staging&ignoreTopics=a,b")
+		page.requireText(t, http.StatusOK, "Ignoring topics a and b")
+
+		var without []string
+		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys)[^"]*)"`) {
+			if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
+				without = append(without, link)
+			}
+		}
+		remove := page.findAll(`href="([^"]*)" aria-label="Remove: `)
+		formWithField := page.findAll(`action="([^"]*)"[^>]*>(?s:(?:[^<]|<[^/]|</[^f]|</fi)*)name="ignoreTopics"`)
+		require.ElementsMatch(t, append(formWithField, remove...), without, path)
+		require.NotContains(t, c.get(remove[0]).text(), "Ignoring", path)
+	}
+}
+
+func TestPageSaysThatItDoesNotUseAFixedField(t *testing.T) {
+	c := startAsOnCall(t)
+	c.get("ok-to-stop?cluster=hidden&nodeIds=2&strict=false").requireText(t, http.StatusOK, "UNKNOWN", "strict=false (not used on this page)")
+	c.get("lookup?cluster=staging&keys=a&explain=false").requireText(t, http.StatusOK, "a does not exist", "explain=false (not used on this page)")
+}
+
+func TestSubmittedFormSurvivesASignIn(t *testing.T) {
+	c := startAsOnCall(t).anonymous()
+	signInForm := func(page reply, token string) url.Values {
+		return url.Values{"token": {token}, "next": page.findAll(`name="next" value="([^"]*)`), "pending": page.findAll(`name="pending" value="([^"]*)`)}
+	}
+
+	page := c.post("ok-to-stop?cluster=staging&racks=a", url.Values{"nodeIds": {"3"}})
+	page = c.post("sign-in", signInForm(page, "wrong"))
+	form := signInForm(page, consoletest.OnCall)
+	accepted := c.post("sign-in", form)
+	require.Equal(t, http.StatusTemporaryRedirect, accepted.status)
+	repeated := c.withCookies(accepted).post(accepted.header.Get("Location"), form)
+	require.Equal(t, "ok-to-stop?cluster=staging&nodeIds=3&racks=a", repeated.header.Get("Location"))
+
+	large := c.post("lookup?cluster=staging", url.Values{"keys": {strings.Repeat("k", 100<<10)}})
+	large.requireText(t, http.StatusUnauthorized, "too large to keep")
+	require.NotContains(t, large.html, "kkk")
+}
+
+func TestLongListIsNeverCached(t *testing.T) {
+	c := startAsOnCall(t)
+	page := c.post("lookup?cluster=prod-eu", url.Values{"keys": {strings.Join(democluster.Names(500), "\n")}})
+	page.requireText(t, http.StatusOK, "too long to fit in a URL")
+	require.Equal(t, "no-store", page.header.Get("Cache-Control"))
+	c.get(page.findAll(`data-resend-url="([^"]*)"`)[0]).requireText(t, http.StatusOK, "This link doesn't contain the question")
+}
+
+func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
+	command := regexp.MustCompile(`(?s)<pre.*?</pre>`)
+	for _, scene := range []string{
+		"scratch", "retired", "controllers", "resized", "no-quorum", "hidden", "hidden-topic", "hidden-quorum", "hidden-minimum",
+		"one-replica", "refused-quorum", "no-quorum-api", "demo-outage", "old-single",
+	} {
+		start := func(t testing.TB, changes ...func(*server.Config)) *consoletest.Site {
+			return consoletest.StartScenes(t, map[string]democluster.Layout{scene: democluster.Scene(scene)}, changes...)
+		}
+		simulate(t, start, func(t *testing.T, c client) {
+			for _, path := range []string{"lookup?", "brokers?", "ok-to-stop?nodeIds=1&", "ok-to-stop?nodeIds=2&", "ok-to-stop?racks=a&"} {
+				for _, exceptions := range []string{"", "ignoreBrokers=3&ignoreQuorum=true&ignorePartitionCount=true&ignoreTopics=orders"} {
+					page := c.get(path + exceptions)
+					page.html = command.ReplaceAllString(page.html, "")
+					assert.Empty(t, regexp.MustCompile(`.{0,80}(--[a-z]|\bflags?\b).{0,40}`).FindString(page.text()), scene+" "+path+exceptions)
+				}
+			}
+		})
+	}
+}
