@@ -16,6 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 var (
@@ -146,6 +147,27 @@ func TestWebConsolePassesLayoutAndAccessibilityChecksDuringKafkaOutages(t *testi
 		outages["brokers-"+cluster] = "brokers?cluster=" + cluster
 	}
 	b.lookAtAll(outages)
+}
+
+func TestConsolePassesLayoutChecksWithLongAddressesAndGroupNames(t *testing.T) {
+	const group = "connect-cluster-production-eu-west-1-jdbc-sink-customers-v2-consumer-group"
+	layout := democluster.Scene("staging")
+	layout.OddGroups = []kafkawire.ListedGroup{
+		{ID: group, ProtocolType: "consumer", Type: "classic", State: "CompletingRebalance"},
+		{ID: "CustomerNotificationDispatcherService", ProtocolType: "consumer", Type: "classic", State: "PreparingRebalance"},
+	}
+	// The cluster's name is part of each broker's address.
+	b := newTabAt(t, consoletest.StartScenes(t, map[string]democluster.Layout{"brokers.messaging.euwest1.svc.cluster.internal": layout}))
+	b.open("/console")
+	b.signIn(consoletest.OnCall)
+	b.lookAtAll(map[string]string{
+		"start-long-names":   "lookup",
+		"find-long-names":    "lookup?keys=orders&keys=" + group,
+		"explain-long-names": "explain?key=" + group,
+		"brokers-long-names": "brokers",
+		"stop-long-names":    "ok-to-stop?nodeIds=1,2",
+		"keys-long-names":    "keys",
+	})
 }
 
 func (b *tab) lookAtAll(paths map[string]string) {
