@@ -166,10 +166,9 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	for column := range listedKinds {
 		table.addLoads(column, resp)
 	}
-	failure := table.outage(resp)
 	a := &answer{
-		Headline: plainHeadline(table.headline(failure.clause)), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices:   slices.Concat(failure.notices, addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
+		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
+		Notices:   slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	a.addWarnings(resp.GetWarnings())
@@ -183,9 +182,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		table.sort = "state"
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)
-	if severity[failure.tone] > severity[a.Tone] {
-		a.Tone = failure.tone
-	}
+	table.addOutage(a, resp)
 	return a, nil
 }
 
@@ -337,12 +334,10 @@ func (t *brokerTable) inState(state mark) (nodes []int32) {
 }
 
 // headline says how many brokers are up. It also gives the state of each broker that is not up, because "2 of 3 brokers
-// are up" alone would suggest that the third is down. If all are up, it adds the clause "trouble".
-func (t *brokerTable) headline(trouble string) string {
+// are up" alone would suggest that the third is down.
+func (t *brokerTable) headline() string {
 	n := len(t.inState(stateUp))
 	switch {
-	case t.allUp() && trouble != "":
-		return t.headline("") + ", but " + trouble
 	case n == 1 && len(t.Rows) == 1:
 		return "The only broker is up"
 	case n == 2 && len(t.Rows) == 2:

@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -30,17 +31,34 @@ var (
 	}
 )
 
-// An outage is the part of the brokers page that keeps it from looking calm while the cluster fails. It is the zero value
-// if there is nothing to add.
+// An outage holds what the brokers page says about a trouble. It is the zero value if there is no trouble.
 type outage struct {
 	tone    tone
 	clause  string
 	notices []notice
 }
 
-// outage returns the worst trouble. If a broker is not up, the headline is alarming already, and that broker is the likely
-// cause of failing partitions. Only trouble with the controllers then gets a notice.
-func (t *brokerTable) outage(resp *coordsvcv1.ListPartitionsResponse) outage {
+// addOutage keeps the page from looking calm while the cluster fails for a reason that the brokers' states don't show.
+func (t *brokerTable) addOutage(a *answer, resp *coordsvcv1.ListPartitionsResponse) {
+	found := t.worstOutage(resp)
+	switch {
+	case found.clause == "":
+		return
+	case t.allUp():
+		a.Headline.Before += ", but " + found.clause
+	default:
+		a.Cause = strings.TrimSpace(sentence(found.clause) + " " + a.Cause)
+	}
+
+	a.Notices = slices.Concat(found.notices, a.Notices)
+	if severity[found.tone] > severity[a.Tone] {
+		a.Tone = found.tone
+	}
+}
+
+// worstOutage returns the worst trouble. If a broker is not up, it looks only at the controllers, because the headline
+// already names the likely cause of any failing partitions.
+func (t *brokerTable) worstOutage(resp *coordsvcv1.ListPartitionsResponse) outage {
 	if found := firstReported(controllerTroubles, resp); found.clause != "" || !t.allUp() {
 		return found
 	}
