@@ -68,7 +68,7 @@ func signedIn(t testing.TB, path string) *tab {
 
 func TestConsoleLookupCanBeDoneWithOnlyTheKeyboard(t *testing.T) {
 	b := signedIn(t, "/console")
-	for _, want := range []string{"Skip to the answer", "Cluster", "Overview", "Brokers", "Keys", "Sign out", "API", "keys"} {
+	for _, want := range []string{"Skip to the answer", "Cluster", "Overview", "Brokers", "Partitions", "Keys", "Sign out", "API", "keys"} {
 		b.do(chromedp.KeyEvent(kb.Tab))
 		require.Contains(t, eval[string](b, "document.activeElement.id || document.activeElement.innerText"), want)
 		require.Equal(t, "solid", eval[string](b, "getComputedStyle(document.activeElement).outlineStyle"))
