@@ -35,6 +35,13 @@ type answer struct {
 	Millis   int
 	Copies   *copies
 
+	// WaitLonger is set if a longer timeout might give a better answer.
+	WaitLonger *link
+	// Exception repeats the check with the exceptions that the advice suggests.
+	Exception *link
+	// Resend makes console.js submit the form that it has kept in the tab's history (resend.go).
+	Resend bool
+
 	// Suggestions link to the keys that the user may have meant, and are shown right below the cause.
 	Suggestions []link
 
@@ -44,14 +51,15 @@ type answer struct {
 	Unchecked *unchecked
 
 	// These fields hold the details, such as a table. At most one of them is set.
-	Overview  *overview
-	Found     *foundKeys
-	Explained *explainedKey
-	Brokers   *brokerTable
-	Stop      *stopEffects
-	Keys      *keyList
-	Refused   []refusedKey
-	Addresses *addressList
+	Overview   *overview
+	Found      *foundKeys
+	Explained  *explainedKey
+	Brokers    *brokerTable
+	Partitions *partitionList
+	Stop       *stopEffects
+	Keys       *keyList
+	Refused    []refusedKey
+	Addresses  *addressList
 
 	LinksLabel string
 	Links      []link

@@ -130,8 +130,8 @@ var brokerOrders = map[string]struct {
 }{
 	"state":        {"descending", func(a, b *brokerRow) int { return severity[b.State.Tone] - severity[a.State.Tone] }},
 	"broker":       {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Node, b.Node) }},
-	"rack":         {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Rack, b.Rack) }},
-	"release":      {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Release, b.Release) }},
+	"rack":         {"ascending", func(a, b *brokerRow) int { return compareByNumbers(a.Rack, b.Rack) }},
+	"release":      {"ascending", func(a, b *brokerRow) int { return compareVersions(a.Release, b.Release) }},
 	"groups":       {"descending", func(a, b *brokerRow) int { return b.Loads[0].keys - a.Loads[0].keys }},
 	"transactions": {"descending", func(a, b *brokerRow) int { return b.Loads[1].keys - a.Loads[1].keys }},
 	"verdict":      {"descending", func(a, b *brokerRow) int { return severity[b.Verdict.Tone] - severity[a.Verdict.Tone] }},
@@ -182,6 +182,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		table.sort = "state"
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)
+	table.addOutage(a, resp)
 	return a, nil
 }
 
@@ -313,13 +314,15 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 // the load is.
 func (t *brokerTable) allHealthy(resp *coordsvcv1.ListPartitionsResponse) bool {
 	fails := func(p *partition) bool { return p.GetHealth() != "HEALTHY" && p.GetProblem() != "" }
-	return len(t.inState(stateUp)) == len(t.Rows) && !slices.ContainsFunc(resp.GetPartitions(), fails)
+	return t.allUp() && !slices.ContainsFunc(resp.GetPartitions(), fails)
 }
 
 func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
 	return !partitions(resp.GetPartitions()).of(kind).where(func(p *partition) bool { return !leaderless(p) }).notCounted() &&
 		!slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
+
+func (t *brokerTable) allUp() bool { return len(t.inState(stateUp)) == len(t.Rows) }
 
 func (t *brokerTable) inState(state mark) (nodes []int32) {
 	for _, row := range t.Rows {
@@ -387,11 +390,17 @@ type columnHead struct {
 	Column, Direction string // Direction is empty unless the table is sorted by this column
 }
 
-// Head returns the header of a column, which is a link that sorts the table by that column.
-func (t *brokerTable) Head(column, label string) columnHead {
-	head := columnHead{link: link{label, t.page.Link("brokers", "sort", column)}, Column: column}
-	if column == t.sort {
-		head.Direction = brokerOrders[column].direction
+// Heads returns the headers of the columns. Each is a link that sorts the table by its column.
+func (t *brokerTable) Heads() (heads []columnHead) {
+	for _, column := range []struct{ name, label string }{
+		{"state", "State"}, {"broker", "Broker"}, {"rack", "Rack"}, {"release", "Version"},
+		{"groups", "Groups"}, {"transactions", "Transactional ids"}, {"verdict", "Safe to stop?"},
+	} {
+		head := columnHead{link: link{column.label, t.page.Link("brokers", "sort", column.name)}, Column: column.name}
+		if column.name == t.sort {
+			head.Direction = brokerOrders[column.name].direction
+		}
+		heads = append(heads, head)
 	}
-	return head
+	return heads
 }

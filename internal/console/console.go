@@ -99,6 +99,7 @@ var screens = map[string]struct {
 	"explain":    {"lookup", func() screen { return new(explainScreen) }},
 	"brokers":    {"brokers", func() screen { return new(brokersScreen) }},
 	"ok-to-stop": {"brokers", func() screen { return new(stopScreen) }},
+	"partitions": {"partitions", func() screen { return new(partitionsScreen) }},
 	"keys":       {"keys", func() screen { return new(keysScreen) }},
 }
 
@@ -172,6 +173,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.redirect(strings.TrimSuffix(startLink(r)+"?"+r.URL.RawQuery, "?"))
 	case isGetOrHead(r) && isAsset(p.Screen):
 		serveAsset(w, r, p.Screen)
+	case isGetOrHead(r) && p.Screen == "noscript.css":
+		p.preventRestore()
 	case isGetOrHead(r):
 		p.serve()
 	case r.Method != http.MethodPost:
