@@ -31,7 +31,7 @@ func TestConsoleAndRESTAcceptTheSameBrackets(t *testing.T) {
 
 func TestFormKeepsItsOtherFieldsAfterAMistake(t *testing.T) {
 	c := startAsOnCall(t)
-	for _, mistake := range []string{"partitions=4-9", "timeout=soon", "colour=red", "states[0][0]=x", "page=0", "pageSize=x"} {
+	for _, mistake := range []string{"partitions=4-9", "timeout=soon", "color=red", "states[0][0]=x", "page=0", "pageSize=x"} {
 		page := c.get("keys?cluster=staging&key_type=transaction&contains=bill&states=Ongoing&node_ids=2&" + mistake)
 		require.Equal(t, http.StatusBadRequest, page.status, mistake)
 		require.Equal(t, []string{"TRANSACTION", "2"}, page.findAll(`value="(\w+)" checked`), mistake)
@@ -47,12 +47,12 @@ func TestFormKeepsItsOtherFieldsAfterAMistake(t *testing.T) {
 
 func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 	c := startAsOnCall(t)
-	for _, path := range []string{"lookup?", "lookup?keys=a&", "explain?key=a&", "brokers?", "ok-to-stop?nodeIds=2&", "keys?"} {
+	for _, path := range []string{"lookup?", "lookup?keys=a&", "explain?key=a&", "brokers?", "ok-to-stop?nodeIds=2&", "keys?", "partitions?"} {
 		page := c.get(path + "cluster=staging&ignoreTopics=a,b")
 		page.requireText(t, http.StatusOK, "Ignoring topics a and b")
 
 		var without []string
-		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys)[^"]*)"`) {
+		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys|partitions)[^"]*)"`) {
 			if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
 				without = append(without, link)
 			}
@@ -107,7 +107,7 @@ func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
 			return consoletest.StartScenes(t, map[string]democluster.Layout{scene: democluster.Scene(scene)}, changes...)
 		}
 		simulate(t, start, func(t *testing.T, c client) {
-			for _, path := range []string{"lookup?", "brokers?", "ok-to-stop?nodeIds=1&", "ok-to-stop?nodeIds=2&", "ok-to-stop?racks=a&"} {
+			for _, path := range []string{"lookup?", "brokers?", "partitions?", "ok-to-stop?nodeIds=1&", "ok-to-stop?nodeIds=2&", "ok-to-stop?racks=a&"} {
 				for _, exceptions := range []string{"", "ignoreBrokers=3&ignoreQuorum=true&ignorePartitionCount=true&ignoreTopics=orders"} {
 					page := c.get(path + exceptions)
 					page.html = command.ReplaceAllString(page.html, "")

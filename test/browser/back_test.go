@@ -147,6 +147,7 @@ func TestBackLoadsThePageAgainWithoutJavaScript(t *testing.T) {
 	onBothOrigins(t, func(t *testing.T, b *tab) {
 		call(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 		b.follow("header .account button", "Sign in")
+		b.open("/console/keys?cluster=staging&contains=billing")
 		b.signIn(consoletest.OnCall)
 		b.follow("header .account button", "Sign in")
 		b.travel("back", "Sign in")

@@ -118,10 +118,10 @@ func TestLongListFollowsTheUserToAnotherCluster(t *testing.T) {
 	keys := b.typed("keys")
 	b.do(click(".clusters summary"))
 	b.look("clusters-long")
-	b.load(click(".clusters [formaction*=prod-eu]"))
-	require.Equal(t, "prod-eu", b.text(".clusters b"))
+	b.load(click(".clusters [formaction*=staging]"))
+	require.Equal(t, "staging", b.text(".clusters b"))
 	require.Equal(t, keys, b.typed("keys"))
 
-	b.load(fill("#keys", "orders"), chromedp.Focus(chromedp.CSS("#keys")), chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(kb.ModifierCtrl)))
-	require.Equal(t, "prod-eu", b.text(".clusters b"))
+	b.load(fill("#keys", "orders"), chromedp.Focus(chromedp.CSS("[value=GROUP]")), chromedp.KeyEvent(kb.Enter))
+	require.Equal(t, "staging", b.text(".clusters b"))
 }
