@@ -58,7 +58,7 @@ func newTabAt(t testing.TB, site *consoletest.Site) *tab {
 		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("host-resolver-rules", "MAP "+insecureHost+" 127.0.0.1"), chromedp.Flag("no-proxy-server", true),
 		chromedp.Flag("disable-back-forward-cache", false), // users have this cache, and it can show an old answer
-		chromedp.Flag("disable-dev-shm-usage", false))...) // make Chromium use /dev/shm, as on a desktop, even if it is small
+		chromedp.Flag("disable-dev-shm-usage", false))...)  // make Chromium use /dev/shm, as on a desktop, even if it is small
 	t.Cleanup(cancel)
 	reports := make(chan string, 1)
 	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(func(event any) {
