@@ -10,7 +10,7 @@ import (
 )
 
 // varying matches the parts of a response that differ from call to call, and the hint that only REST has.
-var varying = regexp.MustCompile(`"answeredBy":"[^"]*"|,"hint":".*"`)
+var varying = regexp.MustCompile(`"answeredBy":"[^"]*"|from kafka-\d|,"hint":".*"`)
 
 func TestCopiedCommandsGiveTheSameAnswerAsThePage(t *testing.T) {
 	program := buildProgram(t)

@@ -11,6 +11,13 @@ import (
 
 func TestDocsPageAcceptsATokenWithOrWithoutItsScheme(t *testing.T) {
 	b := newTabAt(t, consoletest.StartWithNames(t))
+	// Swagger UI moves and replaces its elements while it renders, so use each one in a single step.
+	element := func(selector, expression string) string {
+		b.await("!!document.querySelector('" + selector + "')")
+		return eval[string](b, "String(document.querySelector('"+selector+"')."+expression+")")
+	}
+	press := func(selector string) { element(selector, "click()") }
+
 	for typed, status := range map[string]string{
 		consoletest.OnCall:             "200",
 		" " + consoletest.OnCall + " ": "200",
@@ -18,13 +25,20 @@ func TestDocsPageAcceptsATokenWithOrWithoutItsScheme(t *testing.T) {
 		"wrong":                        "401",
 	} {
 		b.open("/docs")
-		b.do(click(".auth-wrapper .authorize"), chromedp.SendKeys(chromedp.CSS(".modal-ux input"), typed))
-		b.do(click(".modal-ux .authorize"), click(".modal-ux .btn-done"))
-		b.do(click(`[data-path="/v1/clusters"]`), click(".execute"))
-		require.Equal(t, status, b.text(".live-responses-table tbody .response-col_status"), typed)
+		press(".auth-wrapper .authorize")
+		element(".modal-ux input", "focus()")
+		b.do(chromedp.KeyEvent(typed))
+		press(".modal-ux .authorize")
+		b.await(`document.querySelector(".modal-ux").textContent.includes("Authorized")`)
+		press(".modal-ux .btn-done")
+		press(`[data-path="/v1/clusters"]`)
+		// The button does nothing until Swagger UI has resolved the operation, which replaces $ref with an example.
+		b.await(`document.querySelector(".responses-table .example")?.textContent.includes("clusters")`)
+		press(".execute")
+		require.Equal(t, status, element(".live-responses-table tbody .response-col_status", "textContent"), typed)
 	}
 
-	b.load(click("nav a"))
+	b.leave(`document.querySelector("nav a").click()`)
+	b.await(`document.title.startsWith("Sign in")`)
 	require.Equal(t, b.root+"/console/lookup", eval[string](b, "location.href"))
-	require.Contains(t, eval[string](b, "document.title"), "Sign in")
 }
