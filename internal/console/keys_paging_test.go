@@ -89,3 +89,13 @@ func TestCopiesOfKeysSayWhetherTheyGiveOnePageOrAll(t *testing.T) {
 		require.Equal(t, names[10:20], c.get(path).findAll(`"key":\s*"(.*?)"`))
 	})
 }
+
+func TestPagesOfKeysStayFullIfLongNamesShortenTheResponses(t *testing.T) {
+	names := numberedNames("%03d"+strings.Repeat("x", 30_000), 250)
+	simulateCluster(t, democluster.Layout{Brokers: 3, Groups: names}, func(t *testing.T, c client) {
+		first := c.get("keys?pageSize=200")
+		require.Len(t, first.listedKeys(), 200)
+		require.Equal(t, []string{"coordsvc keys (all pages)"}, first.findAll(`Copy as </span>([^<]*)`), "no single call returns this page")
+		require.Len(t, c.turn(first, "Next page").listedKeys(), 50)
+	})
+}
