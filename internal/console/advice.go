@@ -25,6 +25,8 @@ var rewordings = strings.NewReplacer(
 	"the --ignore flags", "exceptions",
 	"just add the flag", "just add the exception",
 	"pass their ids instead of --rack", "choose these nodes instead of the rack",
+	"Add -t transaction to explain the transactional id.", "",
+	"Use -t group to explain the group.", "",
 	"longer --timeout", "longer timeout",
 	"longer timeout (--timeout)", "longer timeout",
 	"reached its --timeout", "reached its timeout",
