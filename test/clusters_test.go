@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"

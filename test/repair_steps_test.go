@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // follow performs the numbered steps under a heading of docs/repairs.md, in order.

@@ -21,7 +21,7 @@ import (
 	reflectionv1 "google.golang.org/grpc/reflection/grpc_reflection_v1"
 	"google.golang.org/grpc/status"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // bothProtocols returns a map from "gRPC" and "REST" to a function that looks up one key over that protocol.

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
