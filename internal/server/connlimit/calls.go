@@ -55,28 +55,28 @@ func (c *connection) update(change func(*Limiter, *connection)) {
 // isUnusedChannel reports whether c is a gRPC connection that has never carried a call.
 func (c *connection) isUnusedChannel() bool { return c.port == GRPCPort && !c.used }
 
-// beginCall keeps c open until the matching endCall. The caller holds cs.mu.
-func (cs *Limiter) beginCall(c *connection) {
-	cs.idle.remove(c)
+// beginCall keeps c open until the matching endCall. The caller holds l.mu.
+func (l *Limiter) beginCall(c *connection) {
+	l.idle.remove(c)
 	c.calls++
 	c.used = true
 }
 
-// endCall makes c idle if this was its last call. The caller holds cs.mu.
-func (cs *Limiter) endCall(c *connection) {
+// endCall makes c idle if this was its last call. The caller holds l.mu.
+func (l *Limiter) endCall(c *connection) {
 	c.calls--
-	if c.calls == 0 && cs.isOpen(c) {
-		cs.idle.add(c)
+	if c.calls == 0 && l.isOpen(c) {
+		l.idle.add(c)
 	}
 }
 
-// countTwice records that c has read a large request over TLS. The caller holds cs.mu.
-func (cs *Limiter) countTwice(c *connection) { cs.countExtra(c, 1) }
+// countTwice records that c has read a large request over TLS. The caller holds l.mu.
+func (l *Limiter) countTwice(c *connection) { l.countExtra(c, 1) }
 
-// countExtra raises c.extra to the given number. The caller holds cs.mu.
-func (cs *Limiter) countExtra(c *connection, extra int) {
-	if extra > c.extra && cs.isOpen(c) {
-		cs.count(c.host, extra-c.extra)
+// countExtra raises c.extra to the given number. The caller holds l.mu.
+func (l *Limiter) countExtra(c *connection, extra int) {
+	if extra > c.extra && l.isOpen(c) {
+		l.count(c.host, extra-c.extra)
 		c.extra = extra
 	}
 }
@@ -85,7 +85,7 @@ func (cs *Limiter) countExtra(c *connection, extra int) {
 func noteHTTP2Headers(ctx context.Context, size int) {
 	if size > largeRequestBytes {
 		extra := max(1, size/longHeaderBytes)
-		updateConnection(ctx, func(cs *Limiter, c *connection) { cs.countExtra(c, extra) })
+		updateConnection(ctx, func(l *Limiter, c *connection) { l.countExtra(c, extra) })
 	}
 }
 

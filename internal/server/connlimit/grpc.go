@@ -21,29 +21,29 @@ func endpointsOf(socket net.Conn) endpoints {
 	return endpoints{socket.LocalAddr().String(), socket.RemoteAddr().String()}
 }
 
-// expectHandshake lets TagConn find c. The caller holds cs.mu.
-func (cs *Limiter) expectHandshake(c *connection) {
+// expectHandshake lets TagConn find c. The caller holds l.mu.
+func (l *Limiter) expectHandshake(c *connection) {
 	key := endpointsOf(c.socket)
-	if failed := cs.handshakes[key]; failed != nil { // the client has reused its port
-		cs.forget(failed)
+	if failed := l.handshakes[key]; failed != nil { // the client has reused its port
+		l.forget(failed)
 	}
-	cs.handshakes[key] = c
+	l.handshakes[key] = c
 }
 
-// endHandshake undoes expectHandshake. The caller holds cs.mu.
-func (cs *Limiter) endHandshake(c *connection) {
-	if key := endpointsOf(c.socket); cs.handshakes[key] == c {
-		delete(cs.handshakes, key)
+// endHandshake undoes expectHandshake. The caller holds l.mu.
+func (l *Limiter) endHandshake(c *connection) {
+	if key := endpointsOf(c.socket); l.handshakes[key] == c {
+		delete(l.handshakes, key)
 	}
 }
 
 // forgetFailedHandshakes looks for the connections whose handshake has failed or timed out, because grpc-go closes those
-// without reporting it. If there are many handshakes, a sample is enough to find room. The caller holds cs.mu.
-func (cs *Limiter) forgetFailedHandshakes() {
+// without reporting it. If there are many handshakes, a sample is enough to find room. The caller holds l.mu.
+func (l *Limiter) forgetFailedHandshakes() {
 	checked := 0
-	for _, c := range cs.handshakes {
+	for _, c := range l.handshakes {
 		if isClosed(c.socket) {
-			cs.forget(c)
+			l.forget(c)
 			continue
 		}
 		checked++
@@ -65,8 +65,8 @@ func isClosed(socket net.Conn) bool {
 
 // StatsHandler returns the handler through which the gRPC server must report its connections and calls. A stream keeps its
 // connection open only if isCall accepts its method.
-func (cs *Limiter) StatsHandler(isCall func(fullMethod string) bool) stats.Handler {
-	return grpcEvents{conns: cs, isCall: isCall}
+func (l *Limiter) StatsHandler(isCall func(fullMethod string) bool) stats.Handler {
+	return grpcEvents{conns: l, isCall: isCall}
 }
 
 type grpcEvents struct {

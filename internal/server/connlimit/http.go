@@ -10,14 +10,14 @@ import (
 
 // ConnState is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
 // the response, or with HTTP/2, all responses.
-func (cs *Limiter) ConnState(socket net.Conn, state http.ConnState) {
+func (l *Limiter) ConnState(socket net.Conn, state http.ConnState) {
 	if state == http.StateActive {
 		paceIfHTTP2(socket)
 	}
 
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	c := cs.open[unwrap(socket)]
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.open[unwrap(socket)]
 	if c == nil { // we have closed it
 		return
 	}
@@ -26,20 +26,20 @@ func (cs *Limiter) ConnState(socket net.Conn, state http.ConnState) {
 	case state == http.StateActive && !c.active:
 		c.active = true
 		c.mayBeSending = false
-		cs.beginCall(c)
+		l.beginCall(c)
 	case state == http.StateIdle && c.active:
 		c.active = false
-		cs.endCall(c)
+		l.endCall(c)
 	case state == http.StateClosed || state == http.StateHijacked:
-		cs.forget(c)
+		l.forget(c)
 	}
 }
 
 // ConnContext is the ConnContext hook of the REST port. It lets a handler find the connection of its request.
-func (cs *Limiter) ConnContext(ctx context.Context, socket net.Conn) context.Context {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	if c := cs.open[unwrap(socket)]; c != nil {
+func (l *Limiter) ConnContext(ctx context.Context, socket net.Conn) context.Context {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c := l.open[unwrap(socket)]; c != nil {
 		return context.WithValue(ctx, connectionKey{}, c)
 	}
 	return ctx
@@ -66,10 +66,10 @@ func NoteUnreadBody(r *http.Request) {
 }
 
 // mayBeSending reports whether the client of socket may still be sending a body that the server hasn't read.
-func (cs *Limiter) mayBeSending(socket net.Conn) bool {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	c := cs.open[socket]
+func (l *Limiter) mayBeSending(socket net.Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.open[socket]
 	return c != nil && c.mayBeSending
 }
 

@@ -488,18 +488,18 @@ func TestEndedHTTPConnectionsLeaveNothingBehind(t *testing.T) {
 func BenchmarkReplaceConnection(b *testing.B) {
 	for _, hosts := range []int{1, 30_000} {
 		b.Run(fmt.Sprint(hosts, " hosts"), func(b *testing.B) {
-			cs := New(30_000, 30_000, slog.New(slog.DiscardHandler))
+			l := New(30_000, 30_000, slog.New(slog.DiscardHandler))
 			n := 0
 			leak := func() {
 				n++
 				host := n % hosts
 				s := &fakeSocket{remote: &net.TCPAddr{IP: net.IPv4(10, 0, byte(host>>8), byte(host))}}
-				cs.admit(s, RESTPort)
-				cs.ConnState(s, http.StateActive)
-				cs.ConnState(s, http.StateIdle)
-				cs.open[s].idleSince = cs.open[s].idleSince.Add(-minIdleTime)
+				l.admit(s, RESTPort)
+				l.ConnState(s, http.StateActive)
+				l.ConnState(s, http.StateIdle)
+				l.open[s].idleSince = l.open[s].idleSince.Add(-minIdleTime)
 			}
-			for range cs.limit {
+			for range l.limit {
 				leak()
 			}
 			for b.Loop() {

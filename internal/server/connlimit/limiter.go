@@ -72,136 +72,136 @@ func New(limit, fleetLimit int, logger *slog.Logger) *Limiter {
 }
 
 // Counts returns how many connections count against the limits, and the limits themselves.
-func (cs *Limiter) Counts() (open, limit, fleetLimit int) {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	return cs.total, cs.limit, cs.fleetLimit
+func (l *Limiter) Counts() (open, limit, fleetLimit int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.total, l.limit, l.fleetLimit
 }
 
 // admit decides about a socket that port has accepted, and closes an idle connection if the socket needs its place. If the
 // decision is serveConnection, the socket counts against the limit from now on.
-func (cs *Limiter) admit(socket net.Conn, port Port) decision {
+func (l *Limiter) admit(socket net.Conn, port Port) decision {
 	host, _, _ := net.SplitHostPort(socket.RemoteAddr().String())
-	c := &connection{owner: cs, socket: socket, port: port, host: host, accepted: time.Now()}
+	c := &connection{owner: l, socket: socket, port: port, host: host, accepted: time.Now()}
 
-	cs.mu.Lock()
-	result, replaced := cs.makeRoom(c)
+	l.mu.Lock()
+	result, replaced := l.makeRoom(c)
 	if result == serveConnection {
-		cs.add(c)
+		l.add(c)
 	}
-	cs.mu.Unlock()
+	l.mu.Unlock()
 
 	for _, old := range replaced {
-		_ = old.socket.Close() // without cs.mu, because Close waits for the socket's reader
+		_ = old.socket.Close() // without l.mu, because Close waits for the socket's reader
 	}
 	return result
 }
 
 // makeRoom decides about the new connection c. It has forgotten the connections that it returns, and the caller must close
-// them. The caller holds cs.mu.
-func (cs *Limiter) makeRoom(c *connection) (_ decision, replaced []*connection) {
-	if !cs.hasRoom(c.host) {
-		cs.forgetFailedHandshakes()
+// them. The caller holds l.mu.
+func (l *Limiter) makeRoom(c *connection) (_ decision, replaced []*connection) {
+	if !l.hasRoom(c.host) {
+		l.forgetFailedHandshakes()
 	}
-	if cs.hasRoom(c.host) {
+	if l.hasRoom(c.host) {
 		return serveConnection, nil
 	}
 
-	oldest := cs.idle.nextToClose()
+	oldest := l.idle.nextToClose()
 	if oldest == nil {
-		cs.warn("all connections are in use, so new callers must wait", nil)
+		l.warn("all connections are in use, so new callers must wait", nil)
 	}
 	if oldest == nil || !oldest.mayBeClosed() {
-		hasRoomForProbe := len(cs.open) < cs.fleetLimit+probeConnections
+		hasRoomForProbe := len(l.open) < l.fleetLimit+probeConnections
 		if c.port == AdminPort && hasRoomForProbe {
 			return serveConnection, nil
 		}
 		return delayConnection, nil
 	}
 
-	if c.port == GRPCPort && cs.idle.wouldTakeTurns(c.host, oldest, len(cs.open)) {
-		cs.warn("too many connections, so coordsvc refuses new gRPC channels, and their calls fail", oldest)
+	if c.port == GRPCPort && l.idle.wouldTakeTurns(c.host, oldest, len(l.open)) {
+		l.warn("too many connections, so coordsvc refuses new gRPC channels, and their calls fail", oldest)
 		return refuseConnection, nil
 	}
-	cs.warn("too many connections, so coordsvc closes idle ones", oldest)
-	return serveConnection, cs.replace(oldest)
+	l.warn("too many connections, so coordsvc closes idle ones", oldest)
+	return serveConnection, l.replace(oldest)
 }
 
 // replace forgets oldest, and returns it. Probes and large requests can take the count beyond the limit, so it adds further
-// idle connections until the count is back below the limit. The caller holds cs.mu.
-func (cs *Limiter) replace(oldest *connection) (replaced []*connection) {
+// idle connections until the count is back below the limit. The caller holds l.mu.
+func (l *Limiter) replace(oldest *connection) (replaced []*connection) {
 	for {
-		cs.forget(oldest)
+		l.forget(oldest)
 		replaced = append(replaced, oldest)
 
-		oldest = cs.idle.nextToClose()
-		if oldest == nil || !oldest.mayBeClosed() || cs.hasRoom(oldest.host) {
+		oldest = l.idle.nextToClose()
+		if oldest == nil || !oldest.mayBeClosed() || l.hasRoom(oldest.host) {
 			return replaced
 		}
 	}
 }
 
-// hasRoom reports whether a new connection from host fits without replacing another one. The caller holds cs.mu.
-func (cs *Limiter) hasRoom(host string) bool {
-	mayLeak := cs.isCrowded(host) && cs.crowded >= cs.limit
-	return !mayLeak && cs.total < cs.fleetLimit
+// hasRoom reports whether a new connection from host fits without replacing another one. The caller holds l.mu.
+func (l *Limiter) hasRoom(host string) bool {
+	mayLeak := l.isCrowded(host) && l.crowded >= l.limit
+	return !mayLeak && l.total < l.fleetLimit
 }
 
 // isCrowded reports whether host has so many connections that it could be a replica of an application that leaks them. The
-// caller holds cs.mu.
-func (cs *Limiter) isCrowded(host string) bool { return cs.byHost[host] > cs.limit/10 }
+// caller holds l.mu.
+func (l *Limiter) isCrowded(host string) bool { return l.byHost[host] > l.limit/10 }
 
-// count adds n, which may be negative, to the counts of connections. The caller holds cs.mu.
-func (cs *Limiter) count(host string, n int) {
-	if cs.isCrowded(host) {
-		cs.crowded -= cs.byHost[host]
+// count adds n, which may be negative, to the counts of connections. The caller holds l.mu.
+func (l *Limiter) count(host string, n int) {
+	if l.isCrowded(host) {
+		l.crowded -= l.byHost[host]
 	}
-	cs.total += n
-	cs.byHost[host] += n
-	if cs.isCrowded(host) {
-		cs.crowded += cs.byHost[host]
+	l.total += n
+	l.byHost[host] += n
+	if l.isCrowded(host) {
+		l.crowded += l.byHost[host]
 	}
 
-	if cs.byHost[host] == 0 {
-		delete(cs.byHost, host)
+	if l.byHost[host] == 0 {
+		delete(l.byHost, host)
 	}
 }
 
 // warn logs a problem at the limit. It names the host of oldest, which may be nil, only if that host's idle connections take
-// more than a hundredth of the limit, because in a large fleet, no host is to blame. The caller holds cs.mu.
-func (cs *Limiter) warn(problem string, oldest *connection) {
+// more than a hundredth of the limit, because in a large fleet, no host is to blame. The caller holds l.mu.
+func (l *Limiter) warn(problem string, oldest *connection) {
 	advice := connectionLimitAdvice
-	details := []any{"limit", cs.limit, "fleet_limit", cs.fleetLimit}
-	if oldest != nil && oldest.queue.Len() > max(1, cs.limit/100) {
+	details := []any{"limit", l.limit, "fleet_limit", l.fleetLimit}
+	if oldest != nil && oldest.queue.Len() > max(1, l.limit/100) {
 		advice = "check whether this host leaks them, or " + advice
 		details = append([]any{"host", oldest.host}, details...)
 	}
-	cs.logRate.Warn(cs.logger, problem+"; "+advice, details...)
+	l.logRate.Warn(l.logger, problem+"; "+advice, details...)
 }
 
-// isOpen reports whether c still counts against the limit. The caller holds cs.mu.
-func (cs *Limiter) isOpen(c *connection) bool { return cs.open[c.socket] == c }
+// isOpen reports whether c still counts against the limit. The caller holds l.mu.
+func (l *Limiter) isOpen(c *connection) bool { return l.open[c.socket] == c }
 
-// add starts to count c. The caller holds cs.mu.
-func (cs *Limiter) add(c *connection) {
+// add starts to count c. The caller holds l.mu.
+func (l *Limiter) add(c *connection) {
 	if c.port == GRPCPort {
-		cs.expectHandshake(c)
+		l.expectHandshake(c)
 	}
-	cs.open[c.socket] = c
-	cs.count(c.host, 1)
-	cs.idle.addSilent(c)
+	l.open[c.socket] = c
+	l.count(c.host, 1)
+	l.idle.addSilent(c)
 }
 
-// forget stops counting c. It does nothing if c is already forgotten. The caller holds cs.mu.
-func (cs *Limiter) forget(c *connection) {
-	if !cs.isOpen(c) {
+// forget stops counting c. It does nothing if c is already forgotten. The caller holds l.mu.
+func (l *Limiter) forget(c *connection) {
+	if !l.isOpen(c) {
 		return
 	}
 
-	delete(cs.open, c.socket)
-	cs.count(c.host, -1-c.extra)
-	cs.idle.remove(c)
+	delete(l.open, c.socket)
+	l.count(c.host, -1-c.extra)
+	l.idle.remove(c)
 	if c.port == GRPCPort {
-		cs.endHandshake(c)
+		l.endHandshake(c)
 	}
 }

@@ -24,10 +24,10 @@ type limitedListener struct {
 	markClosed context.CancelFunc
 }
 
-// Listener returns l with the limit applied.
-func (cs *Limiter) Listener(l net.Listener, port Port) net.Listener {
+// Listener returns inner with the limit applied.
+func (l *Limiter) Listener(inner net.Listener, port Port) net.Listener {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &limitedListener{Listener: l, conns: cs, port: port, open: ctx, markClosed: cancel}
+	return &limitedListener{Listener: inner, conns: l, port: port, open: ctx, markClosed: cancel}
 }
 
 // Accept implements [net.Listener]. It warns if the file descriptors have run out, because grpc-go would log nothing, and
