@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/encoding"
 	_ "google.golang.org/grpc/encoding/gzip" // callers may compress
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -57,7 +58,10 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 		return r.decode(r.message)
 	}
 	timeout := l.bodyTimeout()
-	timer := time.AfterFunc(timeout, func() { _ = stream.WriteStatus(tooSlow(timeout)) })
+	timer := time.AfterFunc(timeout, func() { // ends the call before the requestID interceptor can set the trailer
+		_ = grpc.SetTrailer(ctx, metadata.Pairs(requestIDHeader, requestIDOf(ctx)))
+		_ = stream.WriteStatus(tooSlow(timeout))
+	})
 	err := l.receiveMessage(ctx, stream, r.message.(proto.Message), memory)
 	if !timer.Stop() {
 		return tooSlow(timeout).Err()

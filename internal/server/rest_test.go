@@ -519,14 +519,14 @@ func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {
 		if given == "a\tb" {
 			continue // grpc-go refuses to send a metadata value that contains a tab
 		}
-		var header metadata.MD
+		var header, trailer metadata.MD
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "x-request-id", given)
-		_, err := r.grpc.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{}, grpc.Header(&header))
+		_, err := r.grpc.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{}, grpc.Header(&header), grpc.Trailer(&trailer))
 		require.NoError(t, err)
 		require.Len(t, header.Get("x-request-id"), 1)
 		require.Equal(t, taken, header.Get("x-request-id")[0] == given)
+		require.Empty(t, trailer.Get("x-request-id"), "a successful call sends the request id only once")
 
-		var trailer metadata.MD
 		_, err = r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{}, grpc.Trailer(&trailer))
 		require.Error(t, err)
 		require.Len(t, trailer.Get("x-request-id"), 1, "a failed call must have the request id in its trailer")
