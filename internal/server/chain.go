@@ -17,16 +17,24 @@ type step struct {
 // A chain lists the steps that every call passes through, outermost first.
 type chain []step
 
-// unary returns the chain as one interceptor.
+// unary returns the chain as one interceptor. It links the steps once, and not for each call, so they take what differs
+// between calls from the call's record.
 func (c chain) unary() grpc.UnaryServerInterceptor {
-	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-		for _, s := range slices.Backward(c) {
-			if s.unaryStep != nil {
-				next := handler
-				handler = func(ctx context.Context, req any) (any, error) { return s.unaryStep(ctx, req, info, next) }
+	run := func(ctx context.Context, req any) (any, error) { return recordOf(ctx).handler(ctx, req) }
+	for _, s := range slices.Backward(c) {
+		if s.unaryStep != nil {
+			next := run
+			run = func(ctx context.Context, req any) (any, error) {
+				return s.unaryStep(ctx, req, recordOf(ctx).info, next)
 			}
 		}
-		return handler(ctx, req)
+	}
+
+	return func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+		ctx = withRecord(ctx)
+		record := recordOf(ctx)
+		record.info, record.handler = info, handler
+		return run(ctx, req)
 	}
 }
 
