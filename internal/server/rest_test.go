@@ -437,8 +437,10 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 // allow neither.
 func TestRESTIgnoresMethodOverrideAndGRPCMetadataHeaders(t *testing.T) {
 	var md metadata.MD
+	var id string
 	svc := &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		md, _ = metadata.FromIncomingContext(ctx)
+		id = requestIDOf(ctx)
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
 	}}
 	r := start(t, svc)
@@ -451,9 +453,9 @@ func TestRESTIgnoresMethodOverrideAndGRPCMetadataHeaders(t *testing.T) {
 	got = r.do(t, "GET", "/v1/coordinator?key=a", "", "Grpc-Metadata-X-User", "admin", "X-User", "admin", "Cookie", "a=b", "X-Request-Id", "abc")
 	require.Equal(t, 200, got.status)
 	require.Empty(t, md.Get("x-user"))
-	require.Equal(t, []string{"abc"}, md.Get("x-request-id"))
+	require.Equal(t, "abc", id)
 	for name := range md {
-		require.Contains(t, []string{"x-request-id", "x-forwarded-host", "x-forwarded-for"}, name)
+		require.Contains(t, []string{"x-forwarded-host", "x-forwarded-for"}, name)
 	}
 }
 
