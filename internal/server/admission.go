@@ -103,10 +103,11 @@ func admission(l *limiter) step {
 				return handler(ctx, req)
 			}
 
+			record := recordOf(ctx)
 			var permit *permit
 			var err error
-			if call := restCallOf(ctx); call != nil {
-				permit, err = call.admit(l)
+			if record.rest != nil {
+				permit, err = record.rest.admit(l)
 			} else if permit, err = l.admit(); err == nil {
 				defer permit.release()
 			}
@@ -118,16 +119,16 @@ func admission(l *limiter) step {
 			// has finished by now, so stop counting it against its cluster's limits.
 			permit.releaseShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
-			recordOf(ctx).permit = permit
-			if unread := recordOf(ctx).unread; unread != nil {
-				if err := unread.read(ctx, l, &permit.memory); err != nil {
+			record.permit = permit
+			if record.unread != nil {
+				if err := record.unread.read(ctx, l, &permit.memory); err != nil {
 					return nil, l.reportLimit(err)
 				}
 			}
 
 			resp, err := handler(ctx, req)
-			if call := restCallOf(ctx); call != nil && status.Code(err) == codes.ResourceExhausted {
-				call.releasePermitEarly()
+			if record.rest != nil && status.Code(err) == codes.ResourceExhausted {
+				record.rest.releasePermitEarly()
 			}
 			return resp, l.reportLimit(err)
 		},

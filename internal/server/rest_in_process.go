@@ -55,7 +55,7 @@ func (p *inProcess) ListClusters(ctx context.Context, request *coordsvcv1.ListCl
 func intercept[Request, Response any](ctx context.Context, p *inProcess, name string, method func(context.Context, *Request) (*Response, error), request *Request) (*Response, error) {
 	call := restCallOf(ctx)
 	call.request = any(request).(proto.Message)
-	call.record = &callRecord{unread: call}
+	call.record = &callRecord{requestID: call.requestID, rest: call, unread: call}
 	ctx = context.WithValue(ctx, callRecordKey{}, call.record)
 	info := &grpc.UnaryServerInfo{Server: p.service, FullMethod: name}
 	response, err := p.interceptors(ctx, request, info, func(ctx context.Context, request any) (any, error) {

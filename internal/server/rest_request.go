@@ -227,7 +227,7 @@ func checkContentType(h http.Header) error {
 }
 
 func protocolOf(ctx context.Context) string {
-	if restCallOf(ctx) != nil {
+	if recordOf(ctx).rest != nil {
 		return telemetry.REST
 	}
 	return telemetry.GRPC
