@@ -30,13 +30,15 @@ type logQueue struct {
 	batches []logBatch // oldest first
 	size    int        // in bytes
 	dropped int        // the number of lines dropped since the last take
+	spare   []byte     // the buffer of a batch that has been written, for the next batch; may be nil
 }
 
 // add appends a copy of line.
 func (q *logQueue) add(line []byte) {
 	hasRoom := len(q.batches) > 0 && len(q.newest().lines)+len(line) <= maxBatch
 	if !hasRoom {
-		q.batches = append(q.batches, logBatch{lines: make([]byte, 0, maxBatch), started: time.Now()})
+		q.batches = append(q.batches, logBatch{lines: slices.Grow(q.spare[:0], maxBatch), started: time.Now()})
+		q.spare = nil
 	}
 
 	batch := q.newest()
