@@ -259,7 +259,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	page := s.page(t, q.screen+query.Encode())
 	require.NotEmpty(t, texts[0], "consoleWords lacks the decision")
 	require.Contains(t, page, texts[0], "the console")
-	requireTexts(t, "the console", page, texts)
+	requireTextsOnPage(t, page, texts)
 	if answer.decision == "SAFE" {
 		require.NotContains(t, page, consoleWords["NOT_SAFE"], "the console")
 	}

@@ -56,7 +56,7 @@ func TestExplainReportsStuckGroupsAndSingleReplicaPartitionsInSimulatedScenes(t 
 				{"explain --strict stuck", "SERVING", exitFailed, awaited},
 				{"explain nobody", "SERVING", exitOK, "may also have expired"},
 				{"explain --strict nobody", "SERVING", exitFailed, "does not exist"},
-				{"explain --strict ledger", "SERVING", exitFailed, "exists, but with a different key type"},
+				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name. Look up the transactional id"},
 				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "is the coordinator for"},
 			},
 		},

@@ -106,6 +106,7 @@ var consoleQueries = map[string][]string{
 	"lookup":     {"", "keys=orders", "keys=orders&keys=payments"},
 	"explain":    {"key=orders"},
 	"brokers":    {""},
+	"partitions": {""},
 	"ok-to-stop": {"nodeIds=1"},
 	"keys":       {""},
 }
