@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -69,12 +70,17 @@ func (f *Finder) awaitBootstrapChecks(ctx context.Context, lookupTook time.Durat
 	f.cluster.CheckBrokerLists(ctx) // waits only for the addresses that have responded
 }
 
+// Distrust returns the error that [Finder.Find] would give instead of these results of [Finder.FindOn], or nil.
+func (f *Finder) Distrust(results []Result) *LookupError {
+	return cmp.Or(f.mixedFailure(), f.outdatedFailureOf(results))
+}
+
 // mixedFailure returns an error if the bootstrap addresses lead to several clusters. If they have all moved to another
 // cluster, there is no error, because the pool stays with the cluster that the user had named.
 func (f *Finder) mixedFailure() *LookupError {
 	for _, problem := range f.cluster.AddressProblems() {
 		if problem.Kind == pool.MixedClusters && !problem.Moved {
-			e := failure(ReasonMixedClusters, problem.Error())
+			e := Failure(ReasonMixedClusters, problem.Error())
 			e.Happened, e.Do = "", "" // the problem has the cause and the advice
 			return e
 		}
@@ -87,7 +93,7 @@ func (f *Finder) outdatedFailure(addr string) *LookupError {
 	if !slices.Contains(f.cluster.CutOff(), addr) {
 		return nil
 	}
-	return failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+addr+", or has applied newer metadata")
+	return Failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+addr+", or has applied newer metadata")
 }
 
 // outdatedFailureOf returns an error if any of the coordinators comes from a broker with outdated metadata.

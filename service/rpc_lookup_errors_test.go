@@ -16,7 +16,7 @@ import (
 func TestResponseWith9000ErrorsFitsTheDefaultGRPCMessageLimit(t *testing.T) {
 	const clientTakes = 4 << 20
 	const keys = 10_000
-	silence := failure(ReasonDeadlineExceeded, strings.Repeat("kafka-1.example:9092 is connected and has not answered; ", 20))
+	silence := Failure(ReasonDeadlineExceeded, strings.Repeat("kafka-1.example:9092 is connected and has not answered; ", 20))
 	noCoordinator := &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable)}
 	denied := &LookupError{Contract: ContractOfCode(kafkawire.ErrGroupAuthorizationFailed), Detail: strings.Repeat("d", 300)}
 	results := make([]Result, keys)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A query is a lookup request that has passed all checks.
@@ -60,7 +61,7 @@ func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, fi
 	}, nil
 }
 
-// checkKeys adds a violation for each invalid key. To avoid repetition, only the first violation includes shareKeyHint,
+// checkKeys adds a violation for each invalid key. To avoid repetition, only the first violation includes partitions.ShareKeyHint,
 // the example of a valid share partition.
 func (v *violations) checkKeys(t kafkawire.KeyType, field string, keys []string) {
 	for i, key := range keys {
@@ -74,7 +75,7 @@ func (v *violations) checkKeys(t kafkawire.KeyType, field string, keys []string)
 		}
 		description := err.Error()
 		if v.count > 0 {
-			description = strings.TrimSuffix(description, shareKeyHint)
+			description = strings.TrimSuffix(description, partitions.ShareKeyHint)
 		}
 		v.add(name, description)
 	}

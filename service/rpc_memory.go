@@ -72,7 +72,7 @@ func memoryFailure(e *reads.MemoryError) error {
 	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
 	if e.Need <= e.Max {
 		metadata["cause"] = "RESPONSE_MEMORY"
-		return errorStatus(failure(ReasonOverloaded, ""), message+"retry in a second; if this persists although the brokers respond quickly, add instances or memory", metadata)
+		return errorStatus(Failure(ReasonOverloaded, ""), message+"retry in a second; if this persists although the brokers respond quickly, add instances or memory", metadata)
 	}
 	metadata["retriable"] = "false"
 	return newStatus(codes.ResourceExhausted, message+"give coordsvc more memory, or raise the setting if it has enough",

@@ -94,7 +94,7 @@ var wholeReasons = map[Reason]bool{
 func statusOf(e *LookupError) error { return errorStatus(e, wholeMessage(e), nil) }
 
 func wholeMessage(e *LookupError) string {
-	if e.Happened == "" { // Detail already has the cause and the advice; see contractOf
+	if e.Happened == "" { // Detail already has the cause and the advice; see ContractOf
 		return e.Detail
 	}
 	message := e.Happened
@@ -107,7 +107,7 @@ func wholeMessage(e *LookupError) string {
 // tooManyWaiting returns the status of a call that would exceed FinderConfig.MaxWaitingKeys.
 func tooManyWaiting(most int) error {
 	const setting = "limits.max-waiting-keys"
-	e := failure(ReasonOverloaded, fmt.Sprintf("the lookup queue is limited to %d keys (setting %s)", most, setting))
+	e := Failure(ReasonOverloaded, fmt.Sprintf("the lookup queue is limited to %d keys (setting %s)", most, setting))
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
@@ -135,7 +135,7 @@ func errorStatus(e *LookupError, message string, extraMetadata map[string]string
 
 func cancelled(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return statusOf(failure(ReasonDeadlineExceeded, ""))
+		return statusOf(Failure(ReasonDeadlineExceeded, ""))
 	}
 	return newStatus(codes.Canceled, "the caller canceled the call", &errdetails.ErrorInfo{Reason: "CANCELLED", Domain: Domain})
 }
@@ -156,19 +156,19 @@ func inspectionFailure(err error) error {
 	case errors.Is(err, context.Canceled):
 		return cancelled(err)
 	case errors.As(err, new(*pool.OverdueError)):
-		overdue := failure(ReasonDeadlineExceeded, "")
+		overdue := Failure(ReasonDeadlineExceeded, "")
 		overdue.Happened, overdue.Do = err.Error(), "check the brokers' load and their logs"
 		return errorStatus(overdue, wholeMessage(overdue), map[string]string{"cause": "REQUEST_OVERDUE"})
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		late := timeoutFailure(err, err.Error())
+		late := TimeoutFailure(err, err.Error())
 		if !errors.As(err, new(*pool.QuotaError)) {
 			late.Happened = "the call ran out of time"
 			late.Do = "try again with a longer timeout (--timeout); if that doesn't help, check the network and the brokers' load"
 		}
 		return statusOf(late)
 	case errors.As(err, &e):
-		return statusOf(&LookupError{Contract: contractOf(e), Detail: err.Error()})
+		return statusOf(&LookupError{Contract: ContractOf(e), Detail: err.Error()})
 	default:
-		return statusOf(failure(ReasonInvalidAnswer, err.Error()))
+		return statusOf(Failure(ReasonInvalidAnswer, err.Error()))
 	}
 }

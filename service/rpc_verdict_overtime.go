@@ -46,7 +46,7 @@ func interruption(ctx context.Context, end time.Time) func() error {
 		case errors.Is(ctx.Err(), context.Canceled):
 			return cancelled(ctx.Err())
 		case time.Now().After(end):
-			late := failure(ReasonDeadlineExceeded, "")
+			late := Failure(ReasonDeadlineExceeded, "")
 			late.Happened = "coordsvc did not finish the check before the timeout"
 			late.Do = "retry with a longer timeout, or give coordsvc more CPU"
 			return errorStatus(late, wholeMessage(late), nil)
