@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -81,11 +82,16 @@ func TestMadeUpKeysRevealPrefixesThatChangeACoordinator(t *testing.T) {
 // to the same address can lead to a broker that has one.
 func TestMadeUpKeysAreNotSentOnAConnectionToAnAuthorizer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		kafka := newOldKafka(t, 1, slowRoundTrip)
-		broker := kafka.brokers[0]
+		network := kafkatest.NewNetwork()
+		broker := kafkatest.NewStubs(t, 1, kafkatest.StubConfig{Network: network, Release: "2.8.2"})[0]
+		cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{broker.Addr()}, Dial: network.DialContext})
+		require.NoError(t, err)
+		defer cluster.Close(t.Context())
+		finder := NewFinder(cluster, FinderConfig{})
+		defer finder.Close(t.Context())
 		broker.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) { r.Reply(new(kafkawire.DescribeACLsResponse)) })
 
-		err := kafka.finder.checkMadeUpKeys(kafkawire.KeyTypeGroup, []partitions.Partition{{Leader: 1}, {Leader: 2}}, broker.Addr())
+		err = finder.checkMadeUpKeys(kafkawire.KeyTypeGroup, []partitions.Partition{{Leader: 1}, {Leader: 2}}, broker.Addr())
 		require.ErrorContains(t, err, "authorizer")
 		require.Empty(t, broker.Lookups())
 	})
