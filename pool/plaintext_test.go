@@ -22,7 +22,7 @@ func TestPasswordWithoutTLSPassesOnlyAProxyOnThisMachine(t *testing.T) {
 			defer listener.Close()
 			go acceptSOCKS5(listener, network)
 
-			cfg := Config{Bootstrap: kafkatest.Addrs(stub), Dial: network.DialContext, Proxy: &url.URL{Host: proxy, User: url.UserPassword("ada", "s3cret")}}
+			cfg := Config{Bootstrap: kafkatest.Addrs(stub), BootstrapOnly: true, Dial: network.DialContext, Proxy: &url.URL{Host: proxy, User: url.UserPassword("ada", "s3cret")}}
 			validLogin(MechanismPlain)(&cfg)
 			c, err := NewCluster(cfg)
 			require.NoError(t, err)

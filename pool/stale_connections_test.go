@@ -41,7 +41,7 @@ func viaOneName(cfg *Config) {
 	dial := cfg.Dial
 	brokers := map[string]string{"10.0.0.1:9092": cfg.Bootstrap[2], "10.0.0.2:9092": cfg.Bootstrap[0], "10.0.0.3:9092": cfg.Bootstrap[1]}
 	cfg.Bootstrap = []string{"kafka.example:9092"}
-	cfg.DiscoverBrokers = false
+	cfg.BootstrapOnly = true
 	cfg.LookupHost = func(context.Context, string) ([]string, error) {
 		return strings.Fields("10.0.0.1 10.0.0.2 10.0.0.3"), nil
 	}

@@ -5,12 +5,16 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 func TestProductionExampleLogsInOverTLS(t *testing.T) {
@@ -51,4 +55,36 @@ func outputOf(t *testing.T, example func()) string {
 	output, err := os.ReadFile(file.Name())
 	require.NoError(t, err)
 	return string(output)
+}
+
+// The two calls are enough for failover. A program may also use DefaultConfig and Start.
+func TestEmbeddedFinderSurvivesItsBootstrapBroker(t *testing.T) {
+	for name, connectsEarly := range map[string]bool{"two calls": false, "DefaultConfig and Start": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				network := kafkatest.NewNetwork()
+				brokers := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+				var config pool.Config
+				if connectsEarly {
+					config = pool.DefaultConfig()
+				}
+				config.Bootstrap = kafkatest.Addrs(brokers[0])
+				config.Dial = network.DialContext
+
+				cluster, err := pool.NewCluster(config)
+				require.NoError(t, err)
+				defer cluster.Close(t.Context())
+				if connectsEarly {
+					cluster.Start()
+				}
+				r := &rig{t: t, finder: service.NewFinder(cluster, service.FinderConfig{})}
+				defer r.finder.Close(t.Context())
+
+				r.requireFound(r.find(5*time.Second, "orders"))
+				synctest.Wait()
+				brokers[0].Down()
+				r.requireFound(r.find(5*time.Second, "orders"))
+			})
+		})
+	}
 }

@@ -21,13 +21,10 @@ func ExampleFinder() {
 	kafka := kfake.MustCluster(kfake.NumBrokers(1)) // a fake cluster, in place of your brokers
 	defer kafka.Close()
 
-	config := pool.DefaultConfig()
-	config.Bootstrap = kafka.ListenAddrs()
-	cluster, err := pool.NewCluster(config)
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafka.ListenAddrs()})
 	if err != nil {
 		log.Panic(err)
 	}
-	cluster.Start()
 	defer cluster.Close(context.Background())
 	finder := service.NewFinder(cluster, service.FinderConfig{})
 	defer finder.Close(context.Background())
@@ -61,8 +58,8 @@ func Example_production() {
 		log.Panic("KAFKA_CA_FILE has no certificate")
 	}
 
-	config := pool.DefaultConfig()
-	config.Bootstrap = strings.Split(os.Getenv("KAFKA_BROKERS"), ",") // such as kafka-1.example:9093,kafka-2.example:9093
+	brokers := strings.Split(os.Getenv("KAFKA_BROKERS"), ",") // such as kafka-1.example:9093,kafka-2.example:9093
+	config := pool.Config{Bootstrap: brokers}
 	config.TLS = func() *tls.Config { return &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12} }
 	config.SASL = &pool.SASL{
 		Mechanism: pool.MechanismScramSHA512,
@@ -78,7 +75,6 @@ func Example_production() {
 	if err != nil {
 		log.Panic(err)
 	}
-	cluster.Start()
 	defer cluster.Close(context.Background())
 	finder := service.NewFinder(cluster, service.FinderConfig{})
 	defer finder.Close(context.Background())

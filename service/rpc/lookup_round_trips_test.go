@@ -139,7 +139,7 @@ func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	for _, discover := range []bool{true, false} {
 		t.Run(fmt.Sprint("broker discovery ", discover), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				kafka := newOldKafka(t, 3, slowRoundTrip, func(cfg *pool.Config) { cfg.DiscoverBrokers = discover })
+				kafka := newOldKafka(t, 3, slowRoundTrip, func(cfg *pool.Config) { cfg.BootstrapOnly = !discover })
 				kafka.brokers[0].On(kafkawire.APIKeyFindCoordinator, kafkatest.After(slowRequest, kafkatest.Default))
 
 				mean := kafka.meanCallTime(1, 50, 100)
