@@ -60,29 +60,42 @@ type clusterLink struct {
 }
 
 // Clusters returns the entries of the cluster menu.
-func (p *page) Clusters() []clusterLink {
-	screen, params := "lookup", url.Values{}
-	fits := len(p.Self()) <= maxLinkBytes
-	if p.Tab != "" {
-		screen = p.Screen
-		if fits {
-			maps.Copy(params, p.params)
-			params.Del("pageToken")
-			params.Del("page")
-		}
-	}
-	var links []clusterLink
+func (p *page) Clusters() (links []clusterLink) {
 	for _, c := range p.clusters {
-		params.Set("cluster", c.GetName())
-		entry := clusterLink{link: link{cmp.Or(c.GetName(), unnamed), p.link(screen, params)}, Current: c == p.Cluster, Reachable: c.GetReachable()}
-		if !fits && p.Form != nil {
-			inOther := *p
-			inOther.Cluster = c
-			entry.Action = inOther.Action()
+		there := p.switchedTo(c)
+		entry := clusterLink{link: link{cmp.Or(c.GetName(), unnamed), there.Self()}, Current: c == p.Cluster, Reachable: c.GetReachable()}
+		switch {
+		case p.Tab == "":
+			entry.URL = there.Link("lookup")
+		case len(entry.URL) > maxLinkBytes:
+			entry.URL = there.Link(p.Screen)
+			submitsExceptions := p.hasField("ignoreTopics") && p.HasExceptions()
+			if p.Form != nil && !submitsExceptions {
+				entry.Action = there.Action()
+			}
 		}
 		links = append(links, entry)
 	}
 	return links
+}
+
+// switchedTo returns a copy of the page that asks its question of the given cluster. Exceptions stay behind, because a
+// broker that is lost, or a topic that doesn't matter, can be essential in another cluster.
+func (p *page) switchedTo(c *coordsvcv1.Cluster) *page {
+	there := *p
+	there.Cluster = c
+	there.params = url.Values{}
+	maps.Copy(there.params, p.params)
+	there.params.Set("cluster", c.GetName())
+	there.params.Del("pageToken")
+	there.params.Del("page")
+
+	if p.Cluster != nil && c != p.Cluster {
+		for _, name := range exceptions {
+			there.params.Del(name)
+		}
+	}
+	return &there
 }
 
 // otherClusters returns a link to each of the other reachable clusters (see clusterLink). A link's text is the cluster's

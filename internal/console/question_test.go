@@ -53,7 +53,9 @@ func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 
 		var without []string
 		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys|partitions)[^"]*)"`) {
-			if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
+			if !strings.Contains(link, "cluster=staging") {
+				require.NotContains(t, link, "ignoreTopics", "an exception must not reach another cluster")
+			} else if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
 				without = append(without, link)
 			}
 		}
@@ -62,6 +64,27 @@ func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 		require.ElementsMatch(t, append(formWithField, remove...), without, path)
 		require.NotContains(t, c.get(remove[0]).text(), "Ignoring", path)
 	}
+}
+
+func TestExceptionsStayInTheirCluster(t *testing.T) {
+	c := startAsOnCall(t)
+	require.Contains(t, c.get("brokers?ignoreBrokers=3").findAll(`href="([^"]*)"`), "brokers?cluster=staging&ignoreBrokers=3", "no cluster is chosen yet")
+
+	longList := c.post("lookup?cluster=staging&ignoreBrokers=3", url.Values{"keys": {strings.Join(democluster.Names(500), "\n")}})
+	require.Contains(t, longList.findAll(`formaction="([^"]*)"`), "lookup?cluster=prod-us")
+
+	longException := c.post("ok-to-stop?cluster=staging", url.Values{"nodeIds": {"2"}, "ignoreTopics": {manyTopics()}})
+	require.Contains(t, longException.findAll(`href="([^"]*)"`), "ok-to-stop?cluster=prod-us&nodeIds=2")
+	require.Empty(t, longException.findAll(`formaction="([^"]*)"`))
+}
+
+// manyTopics returns a list of topics that is too long for a link.
+func manyTopics() string {
+	var topics []string
+	for n := range 50 {
+		topics = append(topics, strings.Repeat("t", 100+n))
+	}
+	return strings.Join(topics, ",")
 }
 
 func TestPageSaysThatItDoesNotUseAFixedField(t *testing.T) {
