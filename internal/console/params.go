@@ -42,6 +42,10 @@ func (p *page) readParams() (err error) {
 	}
 
 	err = p.normalizeNames()
+	if p.r.Method == http.MethodPost && strings.TrimSpace(strings.Join(p.params["keys"], "")) == "" {
+		p.params.Del("keys") // a blank form asks for the start page
+	}
+
 	numberLists := []string{"nodeIds", "ignoreBrokers", "partitions"}
 	for _, name := range append(numberLists, "hosts", "ignoreTopics") { // accept lists such as nodeIds=1,4
 		p.params[name] = splitWords(p.params[name])

@@ -140,3 +140,13 @@ func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
 		})
 	}
 }
+
+func TestStartPageWithLongExceptionsChecksAgain(t *testing.T) {
+	simulate(t, consoletest.Start, func(t *testing.T, c client) {
+		page := c.post("lookup?cluster=staging", url.Values{"ignoreTopics": {manyTopics()}})
+		page.requireText(t, http.StatusOK, "Ignoring 50 topics", "too long to fit in a URL")
+
+		action := page.findAll(`id="question" method="post" action="([^"#]*)`)[0]
+		c.post(action, url.Values{"keys": {""}, "keyType": {"GROUP"}}).requireText(t, http.StatusOK, "is healthy", "Ignoring 50 topics")
+	})
+}
