@@ -68,6 +68,10 @@ func (p *page) checkboxes() (boxes []checkbox) {
 	return boxes
 }
 
+// maxActionBytes limits the URL of a form, which a page repeats for each cluster and option. It has room for the longest
+// valid exceptions.
+const maxActionBytes = 64 << 10
+
 // Action returns the URL that this page's form is submitted to. It includes the options for which the form has no field.
 func (p *page) Action() string { return p.actionWithout() }
 
@@ -81,5 +85,10 @@ func (p *page) actionWithout(options ...string) string {
 			params[name] = p.params[name]
 		}
 	}
-	return p.Base + withQuery(p.Screen, params)
+
+	action := p.Base + withQuery(p.Screen, params)
+	if len(action) > maxActionBytes {
+		return p.Link(p.Screen)
+	}
+	return action
 }

@@ -150,3 +150,13 @@ func TestStartPageWithLongExceptionsChecksAgain(t *testing.T) {
 		c.post(action, url.Values{"keys": {""}, "keyType": {"GROUP"}}).requireText(t, http.StatusOK, "is healthy", "Ignoring 50 topics")
 	})
 }
+
+func TestHugeOptionIsNotRepeatedInThePage(t *testing.T) {
+	c := startAsOnCall(t)
+	huge := strings.Repeat("1,", 100_000)
+	for _, name := range []string{"ignoreBrokers", "hosts", "color"} {
+		page := c.post("lookup?cluster=staging", url.Values{name: {huge}})
+		require.Equal(t, http.StatusBadRequest, page.status, name)
+		require.Less(t, len(page.html), 2*len(huge), name)
+	}
+}
