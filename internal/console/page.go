@@ -168,8 +168,7 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 	}
 
 	tookLong := time.Since(began) > timeout/2
-	hasDoubts := a.Unchecked != nil && a.Unchecked.Tone == warn
-	if (tookLong || hasDoubts) && !p.Long {
+	if (tookLong || a.Unchecked.advisesTimeout()) && !p.Long {
 		a.WaitLonger = p.waitLonger()
 	}
 	a.Exception = p.exceptionLink(a)

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -159,4 +160,18 @@ func TestHugeOptionIsNotRepeatedInThePage(t *testing.T) {
 		require.Equal(t, http.StatusBadRequest, page.status, name)
 		require.Less(t, len(page.html), 2*len(huge), name)
 	}
+}
+
+func TestLongerTimeoutIsOfferedOnlyIfItCanHelp(t *testing.T) {
+	const offer = "Check with a timeout of 20 seconds"
+	start := func(t testing.TB, changes ...func(*server.Config)) *consoletest.Site {
+		return consoletest.Start(t, append(changes, func(cfg *server.Config) { cfg.DefaultTimeout = 5 * time.Second })...)
+	}
+	simulate(t, start, func(t *testing.T, c client) {
+		noLeader := c.get("partitions?cluster=outage").text()
+		require.Contains(t, noLeader, "Could not check")
+		require.NotContains(t, noLeader, offer)
+
+		require.Contains(t, c.get("partitions?cluster=crashed").text(), offer)
+	})
 }
