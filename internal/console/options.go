@@ -95,6 +95,8 @@ func (p *page) Options() (options []option) {
 			o.Remark = "not used on this page"
 		case !fit && slices.Contains(lastingOptions, name):
 			o.Remark = "too long for links to other pages"
+		case name == "timeout" && p.timeoutCapped:
+			o.Remark = "the service limits it to " + p.Timeout()
 		}
 
 		if p.r.Method != http.MethodPost {

@@ -45,7 +45,8 @@ type page struct {
 	pending     string // the parameters of a POST, as a query string
 	pendingLost bool   // the form was too large to be read without credentials
 
-	staleSession bool // the session's token was refused, but the Authorization header was accepted
+	staleSession  bool // the session's token was refused, but the Authorization header was accepted
+	timeoutCapped bool // the user has asked for more than MaxTimeout
 }
 
 func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {

@@ -127,6 +127,7 @@ func (p *page) fill(req request, ownParams ...string) error {
 	}
 	if timeout := req.GetTimeout().AsDuration(); timeout > 0 {
 		p.timeout = min(timeout, p.MaxTimeout)
+		p.timeoutCapped = timeout > p.MaxTimeout
 	}
 	return nil
 }

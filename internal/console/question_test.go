@@ -175,3 +175,9 @@ func TestLongerTimeoutIsOfferedOnlyIfItCanHelp(t *testing.T) {
 		require.Contains(t, c.get("partitions?cluster=crashed").text(), offer)
 	})
 }
+
+func TestPageSaysThatItLimitsATimeout(t *testing.T) {
+	c := startAsOnCall(t)
+	c.get("keys?cluster=staging&timeout=1h").requireText(t, http.StatusOK, "Waiting up to 1h (the service limits it to ")
+	c.get("keys?cluster=staging&timeout=20s").requireText(t, http.StatusOK, "Waiting up to 20s Remove")
+}
