@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -163,17 +162,17 @@ func TestHugeOptionIsNotRepeatedInThePage(t *testing.T) {
 }
 
 func TestLongerTimeoutIsOfferedOnlyIfItCanHelp(t *testing.T) {
-	const offer = "Check with a timeout of 20 seconds"
-	start := func(t testing.TB, changes ...func(*server.Config)) *consoletest.Site {
-		return consoletest.Start(t, append(changes, func(cfg *server.Config) { cfg.DefaultTimeout = 5 * time.Second })...)
-	}
-	simulate(t, start, func(t *testing.T, c client) {
-		noLeader := c.get("partitions?cluster=outage").text()
+	const offer = "Check with a timeout of"
+	simulate(t, consoletest.Start, func(t *testing.T, c client) {
+		noLeader := c.get("partitions?cluster=outage&timeout=5s").text()
 		require.Contains(t, noLeader, "Could not check")
 		require.NotContains(t, noLeader, offer)
-
-		require.Contains(t, c.get("partitions?cluster=crashed").text(), offer)
 	})
+
+	c := startAsOnCall(t)
+	c.site.Slow.Lock()
+	defer c.site.Slow.Unlock()
+	require.Contains(t, c.get("lookup?cluster=staging&keys=orders&timeout=50ms").text(), offer)
 }
 
 func TestPageSaysThatItLimitsATimeout(t *testing.T) {
