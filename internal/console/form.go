@@ -70,7 +70,7 @@ func (p *page) checkboxes() (boxes []checkbox) {
 
 // maxActionBytes limits the URL of a form, which a page repeats for each cluster and option. It has room for the longest
 // valid exceptions.
-const maxActionBytes = 64 << 10
+const maxActionBytes = 100 << 10
 
 // Action returns the URL that this page's form is submitted to. It includes the options for which the form has no field.
 func (p *page) Action() string { return p.actionWithout() }
