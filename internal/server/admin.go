@@ -98,7 +98,7 @@ func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) 
 	case 0:
 		return "", false, nil
 	case 1:
-		name, err = clusters.ChooseFor(ctx, values[0])
+		name, err = clusters.Choose(ctx, values[0])
 		return name, true, err
 	default:
 		return "", true, refuse(codes.InvalidArgument, "INVALID_QUERY", "cluster is given %d times; check one cluster per request", len(values))

@@ -53,7 +53,7 @@ func TestAdminPortServesLivenessAndReadinessProbes(t *testing.T) {
 // fakeClusters knows two clusters: "prod", which is ready, and "gone", which is not.
 type fakeClusters struct{}
 
-func (fakeClusters) ChooseFor(_ context.Context, name string) (string, error) {
+func (fakeClusters) Choose(_ context.Context, name string) (string, error) {
 	if name = strings.ToLower(name); name != "prod" && name != "gone" {
 		return "", status.Error(codes.InvalidArgument, "there is no such cluster")
 	}

@@ -16,9 +16,9 @@ import (
 // anyClusters accepts every cluster name, and reports every cluster as ready.
 type anyClusters struct{}
 
-func (anyClusters) ChooseFor(_ context.Context, name string) (string, error) { return name, nil }
-func (anyClusters) Ready(string) bool                                        { return true }
-func (anyClusters) Several() bool                                            { return true }
+func (anyClusters) Choose(_ context.Context, name string) (string, error) { return name, nil }
+func (anyClusters) Ready(string) bool                                     { return true }
+func (anyClusters) Several() bool                                         { return true }
 
 // A stallingServer blocks FindCoordinators calls to the cluster "stalled" until the test closes the gate channel.
 type stallingServer struct {

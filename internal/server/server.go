@@ -110,9 +110,9 @@ type Config struct {
 
 // Clusters describes the Kafka clusters that a service serves.
 type Clusters interface {
-	// ChooseFor returns the name of the cluster that a request is for. It chooses among the clusters that the caller may
+	// Choose returns the name of the cluster that a request is for. It chooses among the clusters that the caller may
 	// see. The requested name may be empty. The error is a gRPC status.
-	ChooseFor(ctx context.Context, requested string) (name string, err error)
+	Choose(ctx context.Context, requested string) (name string, err error)
 	// Ready reports whether the cluster can answer calls.
 	Ready(name string) bool
 	// Several reports whether there is more than one cluster.

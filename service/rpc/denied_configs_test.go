@@ -36,7 +36,7 @@ func TestIsWholeNeedsEveryTopicsConfigsOnlyBeforeKafka37(t *testing.T) {
 						offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyDescribeCluster })
 					}
 				}
-				resp, err := Call(t.Context(), newLink(t, layout, time.Millisecond).service(t), tc.req, (*CoordinatorService).IsWhole)
+				resp, err := invoke(t.Context(), newLink(t, layout, time.Millisecond).service(t), tc.req, (*CoordinatorService).IsWhole)
 
 				require.NoError(t, err)
 				require.Equal(t, tc.action == "", resp.GetWhole(), resp.GetMessage())

@@ -116,7 +116,7 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				resp, err := Call(t.Context(), tc.quorum.link(t).service(t), tc.req, (*CoordinatorService).OkToStop)
+				resp, err := invoke(t.Context(), tc.quorum.link(t).service(t), tc.req, (*CoordinatorService).OkToStop)
 
 				require.NoError(t, err)
 				require.Equal(t, tc.reason, strings.Join(namesOfReasons(resp.GetReasons()), " "), resp.GetMessage())
@@ -139,7 +139,7 @@ func TestListPartitionsDoubtsOnlyTheVotingBrokersAfterAControllerHasStopped(t *t
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := fetchingQuorum{voters: []int32{1, 2, 9}, stopped: tc.stopped}.link(t).service(t)
-				resp, err := Call(t.Context(), s, &coordsvcv1.ListPartitionsRequest{Timeout: durationpb.New(tc.timeout)}, (*CoordinatorService).ListPartitions)
+				resp, err := invoke(t.Context(), s, &coordsvcv1.ListPartitionsRequest{Timeout: durationpb.New(tc.timeout)}, (*CoordinatorService).ListPartitions)
 				require.NoError(t, err)
 
 				var verdicts []string
@@ -166,7 +166,7 @@ func TestIsWholeWaitsForTheControllersOnlyIfOneIsNamed(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
 				s := fetchingQuorum{voters: []int32{1, 8, 9}, stopped: tc.stopped}.link(t).service(t)
-				resp, err := Call(t.Context(), s, &coordsvcv1.IsWholeRequest{NodeIds: tc.nodes}, (*CoordinatorService).IsWhole)
+				resp, err := invoke(t.Context(), s, &coordsvcv1.IsWholeRequest{NodeIds: tc.nodes}, (*CoordinatorService).IsWhole)
 
 				require.NoError(t, err)
 				require.Equal(t, tc.whole, resp.GetWhole(), resp.GetMessage())
@@ -180,7 +180,7 @@ func TestOkToStopNoticesABrokerThatFailsWhileItWaitsForAController(t *testing.T)
 	synctest.Test(t, func(t *testing.T) {
 		l := fetchingQuorum{voters: []int32{1, 2, 9}, noIdleRecords: true}.link(t)
 		time.AfterFunc(700*time.Millisecond, func() { l.kill(3) })
-		resp, err := Call(t.Context(), l.service(t), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+		resp, err := invoke(t.Context(), l.service(t), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
 
 		require.NoError(t, err)
 		require.Contains(t, namesOfReasons(resp.GetReasons()), "BROKER_SILENT", resp.GetMessage())
