@@ -46,11 +46,11 @@ func errorDocs(t *testing.T) string {
 		if c.Kafka {
 			number = fmt.Sprint(int16(c.Code))
 		}
-		fmt.Fprintf(&table, "| [`%s`](#%s) | %s | %s | %s | %d |\n", c.Reason, strings.ToLower(string(c.Reason)), number, yesNo(c.Retriable), code.Code(c.GRPC), c.HTTP)
+		fmt.Fprintf(&table, "| [`%s`](#%s) | %s | %s | %s | %d |\n", c.Reason, strings.ToLower(string(c.Reason)), number, yesNo(c.Retriable), code.Code(codeOf(&c)), httpStatusOf(&c))
 		insert(fmt.Sprintf("\n## %s\n", c.Reason), fmt.Sprintf("\n%s.\n\n**Fix:** %s.\n", sentence(c.Happened), sentence(c.Do)))
 	}
 	other := service.ContractOfCode(kafkawire.ErrUnknownTopicOrPartition)
-	fmt.Fprintf(&table, "| any other Kafka error: its Kafka name, or `KAFKA_<code>` | the code | as in Kafka | %s | %d |\n", code.Code(other.GRPC), other.HTTP)
+	fmt.Fprintf(&table, "| any other Kafka error: its Kafka name, or `KAFKA_<code>` | the code | as in Kafka | %s | %d |\n", code.Code(codeOf(&other)), httpStatusOf(&other))
 	insert(tableOfReasons, table.String())
 
 	return strings.Replace(page, "\n\n", "\n\n<!-- Generated from service/reasons.go and service/rpc/testdata/errors.md by \"make generate\". Do not edit. -->\n\n", 1)
