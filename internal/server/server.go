@@ -18,6 +18,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/calllimit"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
@@ -125,9 +126,9 @@ func DefaultConfig() Config {
 		GRPCAddress:      "localhost:9090",
 		HTTPAddress:      "localhost:8080",
 		AdminAddress:     ":8081",
-		MaxTimeout:       30 * time.Second,
+		MaxTimeout:       calllimit.MaxTimeout,
 		MaxMessageBytes:  8 << 20,
-		MaxKeys:          10_000,
+		MaxKeys:          calllimit.MaxKeys,
 		MaxCallsInFlight: 2000,
 		MaxConnectionAge: 5 * time.Minute,
 		HTTPIdleTimeout:  65 * time.Minute,
@@ -135,7 +136,7 @@ func DefaultConfig() Config {
 		Reflection:       true,
 		Docs:             true,
 		Console:          true,
-		DefaultTimeout:   5 * time.Second,
+		DefaultTimeout:   calllimit.DefaultTimeout,
 		DrainDelay:       5 * time.Second,
 		DrainTimeout:     35 * time.Second, // longer than MaxTimeout, so that calls in flight can normally finish
 		headerTimeout:    readHeaderTimeout,

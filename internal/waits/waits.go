@@ -1,6 +1,6 @@
 // Package waits records what a call waits for, so that its log line, its span and its timeout error can name the longest
 // wait. Use [Begin] before an operation that may block. Begin costs almost nothing unless the context has a [Record].
-// Plain coordinator lookups get no Record, so that they stay cheap.
+// Plain coordinator lookups get no Record, so that they stay cheap. For the same reason, their deadline is a [Limit].
 package waits
 
 import (
