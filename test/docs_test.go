@@ -149,7 +149,6 @@ var (
 	code       = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`")
 	linkTarget = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading    = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	oldAnchor  = regexp.MustCompile(`<a id="([^"]+)"></a>`)
 	notAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
@@ -185,8 +184,7 @@ func TestDocumentsLinkOnlyToExistingFilesAndHeadings(t *testing.T) {
 	}
 }
 
-// anchorsOf returns the anchors that GitHub generates for a document's headings, followed by its <a id> anchors, which
-// keep links to renamed or removed headings working.
+// anchorsOf returns the anchors that GitHub generates for a document's headings.
 func anchorsOf(t *testing.T, document string) []string {
 	t.Helper()
 	text, err := os.ReadFile(document)
@@ -194,9 +192,6 @@ func anchorsOf(t *testing.T, document string) []string {
 	var anchors []string
 	for _, h := range heading.FindAllStringSubmatch(string(text), -1) {
 		anchors = append(anchors, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
-	}
-	for _, old := range oldAnchor.FindAllStringSubmatch(string(text), -1) {
-		anchors = append(anchors, old[1])
 	}
 	return anchors
 }

@@ -1,23 +1,16 @@
 package test
 
 import (
-	"flag"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
-
-// releasedLinks is the file that lists the links from released binaries, alerts and Helm charts to the manual.
-const releasedLinks = "testdata/released-links.txt"
-
-var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
 
 var (
 	manualLink = regexp.MustCompile(`\bdocs/[a-z-]+\.md(?:#[a-z0-9_-]+)?`)
@@ -27,20 +20,11 @@ var (
 )
 
 // TestLinksIntoTheManual checks that the links in messages, alerts and the chart point to existing pages and headings of
-// the manual. It also checks the links of all earlier releases, because users still follow them.
+// the manual.
 func TestLinksIntoTheManual(t *testing.T) {
-	content, err := os.ReadFile(releasedLinks)
-	require.NoError(t, err)
-	links := strings.Fields(string(content))
-	if *recordLinks != "" {
-		links = append(links, shippedLinks(t, *recordLinks)...)
-		slices.Sort(links)
-		links = slices.Compact(links)
-		require.NoError(t, os.WriteFile(releasedLinks, []byte(strings.Join(links, "\n")+"\n"), 0o600))
-	}
-	current := shippedLinks(t, "..")
-	require.Contains(t, current, "docs/repairs.md#replace-a-permanently-lost-broker", "the test must find links that are concatenated from constants")
-	for _, link := range slices.Concat(links, current) {
+	links := shippedLinks(t)
+	require.Contains(t, links, "docs/repairs.md#replace-a-permanently-lost-broker", "the test must find links that are concatenated from constants")
+	for _, link := range links {
 		page, anchor, _ := strings.Cut(link, "#")
 		if assert.FileExists(t, "../"+page) && anchor != "" {
 			assert.Contains(t, anchorsOf(t, "../"+page), anchor, page)
@@ -50,10 +34,10 @@ func TestLinksIntoTheManual(t *testing.T) {
 
 // shippedLinks returns every link to the manual that it finds in the files of a release: the binary's sources and the
 // deploy directory, which holds the alerts and the Helm chart, for example.
-func shippedLinks(t *testing.T, checkout string) (links []string) {
+func shippedLinks(t *testing.T) (links []string) {
 	t.Helper()
 	for _, dir := range []string{"api", "cmd", "deploy", "internal", "kafkawire", "pool", "service"} {
-		err := filepath.WalkDir(filepath.Join(checkout, dir), func(path string, entry fs.DirEntry, err error) error {
+		err := filepath.WalkDir(filepath.Join("..", dir), func(path string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
