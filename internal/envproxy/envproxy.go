@@ -5,7 +5,6 @@
 package envproxy
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -28,20 +27,15 @@ type proxy struct {
 	target   *url.URL
 }
 
-// choose returns the proxy for target, or nil if there is none. If both HTTPS_PROXY and https_proxy are set, the
-// upper-case variable wins. choose implements this rule itself, because Go versions disagree on it.
+// choose returns the proxy for target, or nil if there is none.
 func choose(target *url.URL) *proxy {
-	variable := strings.ToUpper(target.Scheme) + "_PROXY"
-	if os.Getenv(variable) == "" {
-		variable = strings.ToLower(variable)
-	}
-	cfg := httpproxy.FromEnvironment()
-	cfg.HTTPProxy = os.Getenv(variable)
-	cfg.HTTPSProxy = cfg.HTTPProxy
-	cfg.NoProxy = cmp.Or(os.Getenv("NO_PROXY"), cfg.NoProxy)
-	at, err := cfg.ProxyFunc()(target)
+	at, err := httpproxy.FromEnvironment().ProxyFunc()(target)
 	if at == nil || err != nil { // err means that we run as a CGI program, which must not trust HTTP_PROXY
 		return nil
+	}
+	variable := target.Scheme + "_proxy" // httpproxy prefers the lowercase variable
+	if os.Getenv(variable) == "" {
+		variable = strings.ToUpper(variable)
 	}
 	return &proxy{url: at, variable: variable, target: target}
 }

@@ -12,15 +12,15 @@ import (
 )
 
 func TestProxyDescriptionNamesTheURLAndTheEnvironmentVariable(t *testing.T) {
-	kafkatest.SetProxy(t, "https_proxy", "ada:s3cret@lower:1")
-	require.Equal(t, " (through the proxy http://lower:1 in https_proxy)", Route("https://service"))
+	kafkatest.SetProxy(t, "HTTPS_PROXY", "ada:s3cret@upper:1")
+	require.Equal(t, " (through the proxy http://upper:1 in HTTPS_PROXY)", Route("https://service"))
 	require.Empty(t, Route("http://service"))
 	require.Empty(t, Route("https://localhost"))
-	t.Setenv("HTTPS_PROXY", "socks5://upper:1")
-	require.Equal(t, " (through the proxy socks5://upper:1 in HTTPS_PROXY)", Route("https://service"))
-	t.Setenv("no_proxy", "service")
+	t.Setenv("https_proxy", "socks5://lower:1")
+	require.Equal(t, " (through the proxy socks5://lower:1 in https_proxy)", Route("https://service"))
+	t.Setenv("NO_PROXY", "service")
 	require.Empty(t, Route("https://service"))
-	t.Setenv("NO_PROXY", "other")
+	t.Setenv("no_proxy", "other")
 	require.NotEmpty(t, Route("https://service"))
 }
 
