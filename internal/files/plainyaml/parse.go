@@ -48,9 +48,6 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	case err != nil:
 		return nil, &SyntaxError{1, err.Error()}
 	}
-	if before, _, found := strings.Cut(text, "\x00"); found {
-		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte, so this is not a text file"}
-	}
 
 	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser sometimes counts CRLF as two lines
 	if reason := tooCostly(text); reason != "" {

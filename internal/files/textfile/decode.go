@@ -3,7 +3,6 @@
 package textfile
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -21,23 +20,28 @@ type LineError struct {
 
 func (e *LineError) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.Reason) }
 
-// Decode returns the text of a file without its byte order mark and trailing line breaks.
-// An error gives the cause and never quotes the file.
+// Decode returns the text of a file without its byte order mark and trailing line breaks. It refuses text that would be
+// misread, with a [LineError] that never quotes the file.
 func Decode(content []byte) (string, error) {
 	decoded, _, err := transform.Bytes(decoder(), content)
 	if err != nil {
 		return "", err
 	}
 	text := string(decoded)
-	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // most text is at least half zero bytes in UTF-16 and UTF-32
-		return "", errors.New("it looks like UTF-16 without a byte order mark, or UTF-32; save it as UTF-8")
+	if i := strings.IndexByte(text, 0); i >= 0 {
+		return "", errorAfter(text[:i], "contains a NUL byte, as UTF-16 without a byte order mark does; save the file as UTF-8")
 	}
-	// Find the first badly encoded character. Decoding left invalid UTF-8 bytes unchanged, and turned invalid UTF-16 into
-	// U+FFFD. IndexRune with RuneError matches both. If the file is valid UTF-8, any U+FFFD is genuine, so accept the file.
+	// RuneError matches both invalid UTF-8 and U+FFFD, which the decoder puts in place of invalid UTF-16. In a file that is
+	// valid UTF-8, any U+FFFD is genuine.
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
-		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
+		return "", errorAfter(text[:i], "contains a character that is not UTF-8; save the file as UTF-8")
 	}
 	return strings.TrimRight(text, "\r\n"), nil
+}
+
+// errorAfter returns an error about the line in which the readable text ends.
+func errorAfter(readable, reason string) error {
+	return &LineError{1 + strings.Count(readable, "\n"), reason}
 }
 
 // NewReader returns a reader that converts r to UTF-8 according to its byte order mark, and drops that mark. Use it for
