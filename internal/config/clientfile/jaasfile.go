@@ -17,7 +17,7 @@ const clientBlock = "KafkaClient"
 func ReadJAAS(content []byte) (*File, []*Error) {
 	text, err := decodeText(content)
 	if err != nil {
-		return nil, decodeMistakes(err)
+		return nil, []*Error{{Reason: err.Error()}}
 	}
 	text = lineEnds.Replace(text)
 	lineAt := func(remaining int) int { return 1 + strings.Count(text[:len(text)-remaining], "\n") }

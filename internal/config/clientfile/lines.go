@@ -1,11 +1,14 @@
 package clientfile
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
@@ -78,14 +81,14 @@ func parse(content []byte) (map[string]entry, error) {
 // Java's encoding for properties files.
 func decodeText(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
-	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {
+	if err == nil || bytes.ContainsRune(content, 0) { // NUL bytes mean UTF-16, and not ISO 8859-1
 		return text, err
 	}
-	var latin strings.Builder
-	for _, b := range content {
-		latin.WriteRune(rune(b))
+	converted, err := charmap.ISO8859_1.NewDecoder().Bytes(bytes.TrimPrefix(content, []byte("\ufeff")))
+	if err != nil {
+		return "", err
 	}
-	return textfile.Decode([]byte(latin.String()))
+	return textfile.Decode(converted)
 }
 
 // isLibrdkafka reports whether the lines come from a librdkafka config file. Such a file has at least one config that only

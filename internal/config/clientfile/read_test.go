@@ -195,6 +195,22 @@ func TestPasswordsAreUnescapedAsInTheJavaClient(t *testing.T) {
 	require.Equal(t, "grün", file.Text("kafka.sasl.password-file"), "ISO 8859-1")
 }
 
+func TestClientFileInMixedEncodingsIsReadWholeOrRefused(t *testing.T) {
+	_, settings, mistakes := read(t, "\ufeffclient.id=a\n# M\xfcnchen\nbootstrap.servers=b:1\n")
+	require.Empty(t, mistakes)
+	require.ElementsMatch(t, []string{"kafka.client-id=a", "kafka.brokers=b:1"}, settings)
+
+	for text, says := range map[string]string{
+		"bootstrap.servers=b:1\na\x00=\x00b\x00": "line 2 contains a NUL byte", // PowerShell's >> appends UTF-16
+		"a\x00=\x00\xfc\x00":                     "line 1 contains a NUL byte",
+		"\xff\xfea\x00=\x00b":                    "line 1 contains a character that is not UTF-8",
+	} {
+		_, _, mistakes := read(t, text)
+		require.Len(t, mistakes, 1, "%q", text)
+		require.Contains(t, mistakes[0], says)
+	}
+}
+
 func TestJavaLibrdkafkaAndStrimziOAuthConfigsYieldTheSameSettings(t *testing.T) {
 	const sasl = "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	const module = "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
