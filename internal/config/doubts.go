@@ -1,11 +1,9 @@
 package config
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/files/reload"
-	"github.com/coordsvc/coordsvc/internal/files/textfile"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
@@ -49,19 +47,11 @@ func holdsOneSecret(path string) bool {
 	return strings.HasPrefix(path, "kafka.sasl.") && strings.HasSuffix(path, "-file") && !strings.HasSuffix(path, ".ca-file")
 }
 
-// tokenFiles are the settings for whose files package brokerauth drops the whitespace around the secret.
-var tokenFiles = []string{"kafka.sasl.token-file", "kafka.sasl.oauth.client-assertion-file", "kafka.sasl.oauth.refresh-token-file"}
-
 // doubtAboutFile returns a warning if the secret in a file looks like a mistake, or "". It ignores a file that can't be
 // read, because package brokerauth reports that.
 func doubtAboutFile(setting, path string) string {
-	read := textfile.Secret
-	if slices.Contains(tokenFiles, setting) {
-		read = textfile.Token
-	}
-
 	content, _ := reload.Read(path)
-	secret, _ := read(content)
+	secret, _ := SecretIn(setting, content)
 	if doubt := spelling.Doubt(secret); doubt != "" {
 		return "in " + path + ", " + doubt
 	}
