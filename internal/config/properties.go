@@ -2,9 +2,7 @@ package config
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
@@ -44,7 +42,7 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	}
 
 	path := l.Kafka.PropertiesFile
-	l.Kafka.Properties, l.Kafka.Variables = nil, nil
+	l.Kafka.Variables = nil
 	text, err := readFile(path, maxProperties)
 	if err != nil {
 		return []error{&Error{Setting: propertiesFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
@@ -60,16 +58,10 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	if mistakes := l.reportClientFile(path, file, wrong); mistakes != nil {
 		return mistakes
 	}
-	if !isRegular(path) {
-		l.Kafka.Properties = file
-	}
 
 	l.propertiesHaveLogin = file.Value("kafka.sasl.mechanism") != ""
 	overridden := overriddenIn(file, valuesByPath)
 	for _, setting := range file.Settings {
-		if setting.Value == path && !isRegular(path) {
-			setting = l.inlineSecret(setting, file)
-		}
 		if !overridden[setting.Path] {
 			weakest := located{setting.Path, raw{text: setting.Value}, inProperties(path, setting.Line)}
 			if setting.Variable != "" {
@@ -147,23 +139,6 @@ func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located,
 			"because the login is complete without it; put its value into " + l.Kafka.PropertiesFile + ", or unset it"}).Error())
 	}
 	return nil
-}
-
-// isRegular reports whether path is a regular file, which can be read again. A pipe, as in --command-config <(COMMAND),
-// can be read only once.
-func isRegular(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
-}
-
-// inlineSecret replaces a setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret itself.
-// It returns other settings unchanged. The replacement is needed if the properties file is a pipe: password-file would
-// point back to the properties file so that coordsvc can reload the secret, but a pipe can be read only once.
-func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
-	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
-		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)
-	}
-	return setting
 }
 
 func inProperties(path string, line int) Origin {

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -90,16 +89,12 @@ func TestLoadRejectsAnInvalidEmptyOrMissingPropertiesFile(t *testing.T) {
 func TestPropertiesFileMayBeAPipe(t *testing.T) {
 	text, err := os.ReadFile(writeProperties(t, "SASL_PLAINTEXT", ""))
 	require.NoError(t, err)
-	reader, writer, err := os.Pipe()
-	require.NoError(t, err)
-	defer reader.Close()
-	_, err = writer.Write(text)
-	require.NoError(t, err)
-	require.NoError(t, writer.Close())
+	pipe := pipeWith(t, string(text))
 
-	loaded, err := Load(Sources{Flags: parseFlags(t, table, fmt.Sprintf("--command-config=/dev/fd/%d", reader.Fd()))})
+	loaded, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+pipe)})
 	require.NoError(t, err)
-	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2", Kerberos: noKerberos}, loaded.Kafka.SASL)
+	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: pipe, Kerberos: noKerberos}, loaded.Kafka.SASL)
+	require.Equal(t, "hunter2", passwordInProperties(t, pipe))
 }
 
 // The settings under "kafka" are shared by all clusters. But a cluster that sets its own OAuth client id

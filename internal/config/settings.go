@@ -26,7 +26,6 @@ type Settings struct {
 // Kafka has the settings of the Kafka cluster.
 type Kafka struct {
 	PropertiesFile  string
-	Properties      *clientfile.File      // the parsed PropertiesFile, kept only if it is a pipe, which can't be read again
 	Variables       []clientfile.Variable // environment variables that override options in PropertiesFile
 	Brokers         []string
 	Protocol        string // the security protocol from a broker prefix such as SASL_SSL://, or ""; may be inherited
