@@ -76,6 +76,8 @@ func parseTokens(content []byte) (*tokens, error) {
 
 func checkTokenLine(name, token string, found bool) error {
 	switch {
+	case strings.Contains(name, "\x00"):
+		return errors.New("it contains a NUL byte, as UTF-16 does; save the file as UTF-8")
 	case !found:
 		return errors.New("it has no colon; write name:token")
 	case name == "" || len(name) > maxNameLength || strings.ContainsFunc(name, isInvalidInName):

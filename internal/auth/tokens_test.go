@@ -49,6 +49,7 @@ func TestTokenFileErrorsNameTheLineButNotTheToken(t *testing.T) {
 		"\xff\xfe":                               "it has no token",
 		"# one\n# M\xfcnchen\n":                  "line 2 contains a character that is not UTF-8",
 		"a:" + ciToken + "\nsecretsecretsecret":  "line 2: it has no colon",
+		"a\x00:\x00b\x00":                        "line 1: it contains a NUL byte",
 		":" + ciToken:                            "line 1: the name before the colon",
 		"a b:" + ciToken:                         "line 1: the name before the colon",
 		strings.Repeat("a", 129) + ":" + ciToken: "line 1: the name before the colon",

@@ -134,7 +134,7 @@ func TestSASLCredentialFilesAreValidatedAndTheTokenFileIsReloaded(t *testing.T) 
 		require.Equal(t, test.want, got)
 	}
 
-	for content, says := range map[string]string{"": "it is empty", "\n": "it is empty", "hunter2\nhunter3\n": "more than one line", "a\x00b": "NUL byte"} {
+	for content, says := range map[string]string{"": "it is empty", "\n": "it is empty", "hunter2\nhunter3\n": "more than one line", "a\x00b": "control character"} {
 		_, err := SASL(config.Kafka{SASL: config.KafkaSASL{Mechanism: "PLAIN", Username: "a", PasswordFile: f.write("password", []byte(content))}, TLS: config.KafkaTLS{Enabled: true}}, slog.Default())
 		require.ErrorContains(t, err, "kafka.sasl.password-file: "+f.dir)
 		require.ErrorContains(t, err, says)

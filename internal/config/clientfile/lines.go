@@ -54,6 +54,9 @@ func parse(content []byte) (map[string]entry, error) {
 		if key == "" {
 			continue
 		}
+		if strings.Contains(strings.Trim(key, "\x00"), "\x00") { // the config would be lost as an unknown one
+			return nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
+		}
 
 		found := entry{key: key, line: i + 1}
 		if keys[key] == forLibrdkafka || key == librdkafkaKeytab || librdkafka {
@@ -81,8 +84,8 @@ func parse(content []byte) (map[string]entry, error) {
 // Java's encoding for properties files.
 func decodeText(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
-	if err == nil || bytes.ContainsRune(content, 0) { // NUL bytes mean UTF-16, and not ISO 8859-1
-		return text, err
+	if err == nil {
+		return text, nil
 	}
 	converted, err := charmap.ISO8859_1.NewDecoder().Bytes(bytes.TrimPrefix(content, []byte("\ufeff")))
 	if err != nil {

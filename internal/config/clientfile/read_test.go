@@ -196,14 +196,13 @@ func TestPasswordsAreUnescapedAsInTheJavaClient(t *testing.T) {
 }
 
 func TestClientFileInMixedEncodingsIsReadWholeOrRefused(t *testing.T) {
-	_, settings, mistakes := read(t, "\ufeffclient.id=a\n# M\xfcnchen\nbootstrap.servers=b:1\n")
+	_, settings, mistakes := read(t, "\ufeffclient.id=a\n# M\xfcnchen \x00\nbootstrap.servers=b:1\n\x00\x00")
 	require.Empty(t, mistakes)
 	require.ElementsMatch(t, []string{"kafka.client-id=a", "kafka.brokers=b:1"}, settings)
 
 	for text, says := range map[string]string{
-		"bootstrap.servers=b:1\na\x00=\x00b\x00": "line 2 contains a NUL byte", // PowerShell's >> appends UTF-16
-		"a\x00=\x00\xfc\x00":                     "line 1 contains a NUL byte",
-		"\xff\xfea\x00=\x00b":                    "line 1 contains a character that is not UTF-8",
+		"bootstrap.servers=b:1\na\x00c\x00k\x00s\x00=\x001\x00": "line 2 contains a NUL byte", // PowerShell's >> appends UTF-16
+		"\x00a\x00c\x00k\x00s\x00=\x00\xfc":                     "line 1 contains a NUL byte",
 	} {
 		_, _, mistakes := read(t, text)
 		require.Len(t, mistakes, 1, "%q", text)

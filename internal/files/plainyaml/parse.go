@@ -48,6 +48,9 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	case err != nil:
 		return nil, &SyntaxError{1, err.Error()}
 	}
+	if before, _, found := strings.Cut(text, "\x00"); found {
+		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte; save the file as UTF-8"}
+	}
 
 	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser sometimes counts CRLF as two lines
 	if reason := tooCostly(text); reason != "" {

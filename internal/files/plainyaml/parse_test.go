@@ -25,7 +25,7 @@ func TestSyntaxErrorsPointOutInvisibleCharacters(t *testing.T) {
 		"a:\r\n\tb: 1\r\n":          {2, "not valid YAML: the line begins with a tab; indent with spaces"},
 		"a:\n  c: 2\n  b:\u00a01\n": {3, "not valid YAML: the line contains a no-break space (U+00A0); replace it with a normal space"},
 		"a: \xff":                   {1, "the line contains a character that is not UTF-8; save the file as UTF-8"},
-		"a: 1\nb: \x00":             {2, "the line contains a NUL byte, as UTF-16 without a byte order mark does; save the file as UTF-8"},
+		"a: 1\nb: \x00":             {2, "the line contains a NUL byte; save the file as UTF-8"},
 	} {
 		_, err := Parse([]byte(text))
 		require.NotNil(t, err, "%q", text)

@@ -40,8 +40,7 @@ func TestTextFileMustBeUTF8OrElseUTF16WithAByteOrderMark(t *testing.T) {
 	for name, content := range inAllEncodings(t, text) {
 		got, err := Decode(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
-			require.ErrorContains(t, err, "line 1 contains a NUL byte", name)
-			continue
+			continue // these come out with NUL bytes, which the parser of each format refuses
 		}
 		require.NoError(t, err, name)
 		require.Equal(t, text, got, name)
@@ -52,6 +51,7 @@ func TestTextFileMustBeUTF8OrElseUTF16WithAByteOrderMark(t *testing.T) {
 		"\xff\xfe":                 "",
 		"\xef\xbb\xbf":             "",
 		"a":                        "a",
+		"a\x00bcdefgh":             "a\x00bcdefgh", // Kafka allows a NUL byte in a group id, so this must not be taken for UTF-16
 		"\xef\xbb\xbf\xef\xbb\xbf": "\ufeff",
 		"M\ufffdnchen":             "M\ufffdnchen", // a replacement character that another program wrote is valid UTF-8
 	} {
@@ -61,11 +61,9 @@ func TestTextFileMustBeUTF8OrElseUTF16WithAByteOrderMark(t *testing.T) {
 	}
 
 	for content, says := range map[string]string{
-		"one\nM\xfcnchen":       "line 2 contains a character that is not UTF-8", // Latin-1
-		"one\nt\x00w\x00o\x00":  "line 2 contains a NUL byte",                    // PowerShell's >> appends UTF-16 to any file
-		"\xef\xbb\xbf\xfc":      "line 1 ",
-		"\xff\xfea\x00\x00":     "line 1 ", // cut in the middle of a character
-		"\xff\xfe\x00\xd8a\x00": "line 1 ", // half of a surrogate pair
+		"one\nM\xfcnchen":                      "line 2 contains a character that is not UTF-8", // Latin-1
+		"\xef\xbb\xbf\xfc":                     "line 1 ",
+		strings.Repeat("a\n", 10_000) + "\xfc": "line 10001 ",
 	} {
 		_, err := Decode([]byte(content))
 		require.ErrorContains(t, err, says, "%q", content)
@@ -91,7 +89,7 @@ func TestSecretFileMustContainExactlyOneLineOfText(t *testing.T) {
 	for name, content := range inAllEncodings(t, " hunter2 ") {
 		got, err := Secret(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
-			require.ErrorContains(t, err, "line 1 contains a NUL byte", name)
+			require.ErrorContains(t, err, "save it as UTF-8", name)
 			require.NotContains(t, err.Error(), "hunter")
 			continue
 		}
@@ -104,7 +102,7 @@ func TestSecretFileMustContainExactlyOneLineOfText(t *testing.T) {
 		"\xef\xbb\xbf\r\n":  "is empty",
 		"hunter2\nhunter3":  "more than one line",
 		"hunter2\rhunter3":  "more than one line",
-		"hunter2\x00hunter": "NUL byte",
+		"hunter2\x00hunter": "control character",
 		"hunter2\x01hunter": "control character",
 		"hunter2\xfc":       "not UTF-8",
 	} {

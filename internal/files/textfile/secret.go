@@ -31,8 +31,8 @@ func checkSecret(secret string) error {
 		return errors.New("it is empty")
 	case strings.ContainsAny(secret, "\r\n"):
 		return errors.New("it has more than one line; it must contain only the secret")
-	case strings.Contains(secret, "\x01"): // SASL messages use SOH as a separator, and also NUL, which Decode refuses
-		return errors.New("it contains a control character (SOH)")
+	case strings.ContainsAny(secret, "\x00\x01"): // SASL messages use these bytes as separators
+		return errors.New("it contains a control character (NUL or SOH); save it as UTF-8 text")
 	}
 	return nil
 }
