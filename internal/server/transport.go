@@ -1,6 +1,10 @@
 package server
 
-import "time"
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
+)
 
 // These limits are fixed, because nobody needs to change them.
 const (
@@ -39,12 +43,12 @@ const (
 	// readHeaderTimeout and readBodyTimeout limit how long a client may take to send the headers and the body. The
 	// shorter busyBodyTimeout replaces readBodyTimeout while more than half of limits.max-calls-in-flight is in use.
 	readHeaderTimeout = 5 * time.Second
-	readBodyTimeout   = 20 * time.Second
+	readBodyTimeout   = connlimit.MaxReceiveTime
 	busyBodyTimeout   = 2 * time.Second
 
 	// writeSlack is the time that an HTTP request gets for writing its response, on top of the time for reading the body and
-	// running the call. It must be enough for the largest response. Package connlimit repeats it, and readBodyTimeout.
-	writeSlack = 20 * time.Second
+	// running the call. It must be enough for the largest response.
+	writeSlack = connlimit.MaxSendTime
 
 	adminIdleTimeout = 2 * time.Minute
 

@@ -10,8 +10,8 @@ import (
 // slowReadRate is how many bytes per second we expect even a slow client to read.
 const slowReadRate = 64 << 10
 
-// maxSendTime limits how long a response may keep its connection open. It equals the server's writeSlack.
-const maxSendTime = 20 * time.Second
+// MaxSendTime is how long a client may take to read a response, and so how long a response may keep its connection open.
+const MaxSendTime = 20 * time.Second
 
 // A connection is an open connection from a caller.
 type connection struct {
@@ -93,7 +93,7 @@ func noteHTTP2Headers(ctx context.Context, size int) {
 // given size, in bytes. We can't know when the response has arrived: grpc-go ends a call once it has queued the response,
 // and the kernel drops the unsent data of a closed socket when the client's next WINDOW_UPDATE arrives.
 func keepOpenToSend(ctx context.Context, size int) {
-	needed := min(time.Duration(size)*time.Second/slowReadRate, maxSendTime)
+	needed := min(time.Duration(size)*time.Second/slowReadRate, MaxSendTime)
 	if needed <= minIdleTime {
 		return
 	}

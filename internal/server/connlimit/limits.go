@@ -8,6 +8,9 @@ import (
 )
 
 const (
+	// AssumedMemory stands in for the memory limit of a process that has none, in bytes.
+	AssumedMemory = 2 << 30
+
 	// memoryPerConnection is how many bytes of the process's memory limit allow one connection. The most expensive idle
 	// connection is a gRPC channel with TLS and a health stream. BenchmarkMemoryOfLeakedConnections reports the real peak.
 	memoryPerConnection = 75 << 10
@@ -46,7 +49,7 @@ func Limits(hasTLS bool) (limit, fleetLimit int) {
 // chooseConnectionLimit returns the limit on connections for a process that may use the given bytes and file descriptors.
 func chooseConnectionLimit(memory, files, bytesEach int64) int {
 	if memory == math.MaxInt64 {
-		memory = 2 << 30 // twice the server's defaultMemory, because the calls get half of a memory limit
+		memory = AssumedMemory
 	}
 
 	// Callers always get between a quarter and three quarters of the descriptors. With 1,024, that leaves 768, and a pool

@@ -13,8 +13,8 @@ import (
 const (
 	// lingerSilence is how long a closing connection waits for more data from a client that hasn't closed its side.
 	lingerSilence = time.Second
-	// maxLingerTime limits how long a closing connection discards data. It equals the server's readBodyTimeout.
-	maxLingerTime = 20 * time.Second
+	// MaxReceiveTime is how long a client may take to send a body, and so how long a closing connection discards data.
+	MaxReceiveTime = 20 * time.Second
 	// maxLingerBytes limits how much data a closing connection discards, because reading it costs CPU time.
 	maxLingerBytes = 64 << 20
 )
@@ -53,10 +53,10 @@ func (s *lingeringSocket) linger() {
 	discardInput(s.listener.open, s.TCPConn)
 }
 
-// discardInput reads until the client closes its side or falls silent, but no longer than maxLingerTime. It also gives up
+// discardInput reads until the client closes its side or falls silent, but no longer than MaxReceiveTime. It also gives up
 // once ctx is done, so that it doesn't delay a stopping server.
 func discardInput(ctx context.Context, socket net.Conn) {
-	ctx, cancel := context.WithTimeout(ctx, maxLingerTime)
+	ctx, cancel := context.WithTimeout(ctx, MaxReceiveTime)
 	defer cancel()
 
 	input := io.LimitReader(socket, maxLingerBytes)

@@ -64,7 +64,7 @@ func TestClosingConnectionWaitsForASlowClientButNotForever(t *testing.T) {
 	}{
 		{"the client closes", 10, 1, true, time.Hour, 10 * pause},
 		{"the client falls silent", 10, 1, false, time.Hour, 10*pause + lingerSilence},
-		{"the client never stops", 1000, 1, false, time.Hour, maxLingerTime.Truncate(pause) + pause},
+		{"the client never stops", 1000, 1, false, time.Hour, MaxReceiveTime.Truncate(pause) + pause},
 		{"the client sends too much", 1000, maxLingerBytes / 16, false, time.Hour, 16 * pause},
 		{"the server stops", 1000, 1, false, pause + pause/2, 2 * pause},
 		{"the server has stopped", 1000, 1, false, 0, 0},
