@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/puddle/v2"
 
+	"github.com/coordsvc/coordsvc/internal/lograte"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
@@ -29,6 +30,7 @@ type broker struct {
 	host     string
 	port     int32
 	log      *slog.Logger
+	logRate  lograte.Limiter
 	dialer   *kafkaconn.Dialer
 	visitor  *kafkaconn.Dialer // opens the test connections of visits.go; only a bootstrap address has this dialer
 	activity *activity
@@ -70,11 +72,8 @@ type broker struct {
 	recovered        bool         // a dial or a check in visits.go has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
-	loggedAt         instant
-	throttleLoggedAt instant
 
-	handshake           *handshake // the certificate check in progress, or nil
-	certificateLoggedAt instant
+	handshake *handshake // the certificate check in progress, or nil
 
 	visiting bool // visits.go is checking this address right now
 	visits   visits
@@ -115,8 +114,8 @@ func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 	if errors.Is(err, kafkaconn.ErrTooManyLogins) {
 		b.health.noDialUntil = now.Add(jittered(loginRatePause))
 	}
-	b.logConnectFailure("cannot connect to the broker", c.forLog(b, err), now)
-	b.logCertificate(err, now)
+	b.logConnectFailure("cannot connect to the broker", c.forLog(b, err))
+	b.logCertificate(err)
 }
 
 // forLog returns a dial error in the form to log. It drops the advice to start Kafka if another broker is connected,
@@ -142,22 +141,21 @@ func (b *broker) noteReleasedConn(cn *conn) {
 
 // logConnectFailure logs a failed connection at debug level, or as a warning if the cause is new and the broker has no
 // working connection. It warns at most once per warnEvery.
-func (b *broker) logConnectFailure(message string, err error, now instant) {
+func (b *broker) logConnectFailure(message string, err error) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
-	recent := b.loggedAt != 0 && now.Sub(b.loggedAt) <= warnEvery
 	why, _ := kafkaconn.Parts(err) // compare only the cause: an expired certificate's full error includes the current time
-	if !works && !recent && (!b.logged || why != b.loggedError) {
+	isNew := !b.logged || why != b.loggedError
+	if !works && isNew && b.logRate.AllowEvery(warnEvery, "connection") {
 		level = slog.LevelWarn
-		b.logged, b.loggedError, b.loggedAt = true, why, now
+		b.logged, b.loggedError = true, why
 	}
 	b.log.Log(context.Background(), level, message, "error", err.Error())
 }
 
 // logThrottle warns that a client quota is throttling us, at most once per warnEvery.
-func (b *broker) logThrottle(d time.Duration, clientID string, now instant) {
-	if b.throttleLoggedAt == 0 || now.Sub(b.throttleLoggedAt) > warnEvery {
-		b.throttleLoggedAt = now
+func (b *broker) logThrottle(d time.Duration, clientID string) {
+	if b.logRate.AllowEvery(warnEvery, "throttling") {
 		b.log.Warn("the broker is throttling coordsvc because of a client quota; if the broker has spare capacity, raise the quota for coordsvc's user or client id", "for", d.Round(time.Millisecond), "client_id", clientID)
 	}
 }

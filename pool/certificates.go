@@ -84,10 +84,8 @@ func (c *Cluster) runHandshake(b *broker) {
 
 // logCertificate logs a warning if a dial fails to verify the broker's certificate while older connections are still open.
 // It is needed because [broker.logConnectFailure] doesn't warn about a broker that has working connections.
-func (b *broker) logCertificate(err error, now instant) {
-	isDue := b.certificateLoggedAt == 0 || now.Sub(b.certificateLoggedAt) > warnOfCertificateEvery
-	if isDue && b.open() > 0 && kafkaconn.FailedVerification(err) {
-		b.certificateLoggedAt = now
+func (b *broker) logCertificate(err error) {
+	if b.open() > 0 && kafkaconn.FailedVerification(err) && b.logRate.AllowEvery(warnOfCertificateEvery, "certificate") {
 		b.log.Warn("the broker's certificate fails verification, so only the connections that are already open still work", "error", err.Error())
 	}
 }

@@ -39,3 +39,18 @@ func TestWarningIsLoggedAtDebugLevelIfRepeatedWithinAMinute(t *testing.T) {
 		}
 	})
 }
+
+func TestProblemIsAllowedAgainAfterItsOwnInterval(t *testing.T) {
+	for _, interval := range []time.Duration{10 * time.Second, 10 * time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			var limiter Limiter
+			require.True(t, limiter.AllowEvery(interval, "problem"))
+
+			time.Sleep(interval - time.Second)
+			require.False(t, limiter.AllowEvery(interval, "problem"))
+
+			time.Sleep(time.Second)
+			require.True(t, limiter.AllowEvery(interval, "problem"))
+		})
+	}
+}
