@@ -104,7 +104,7 @@ func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.membership.noteFailedDial()
+		b.membership.dropEvidence() // the other brokers also omit a broker while it restarts
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) || errors.Is(err, ErrLoginPaused) { // retry soon, because another dial can't lock an account

@@ -28,26 +28,36 @@ const reconnectPause = 20 * time.Second
 // If Kafka lists a cut-off broker's address again, the address may belong to a replacement, while the open connections
 // still lead to the old machine. So the pool trusts the broker again only after it has closed those connections.
 //
-//	state            what happens                                                          next state
-//	---------------  --------------------------------------------------------------------  ---------------
-//	any              another broker's list omits it, and overlaps its own list             cut off
-//	cut off          a trusted broker lists it, or the broker that last omitted it does    may be replaced
-//	cut off          its own list changes, which shows that it still gets updates          may be replaced
-//	cut off          it responds or is listed after a dial failed with no connection open  may be replaced
-//	may be replaced  the pool closes its connections: at once if reconnectAfter has        trusted
+//	standing         what happens                                                              next standing
+//	---------------  ------------------------------------------------------------------------  ---------------
+//	any              another broker's list omits it, and overlaps its own list                 cut off
+//	cut off          a trusted broker lists it, or the broker that last omitted it does        may be replaced
+//	cut off          its own list changes, which shows that it still gets updates (*)          may be replaced
+//	cut off          it responds or is listed after a dial failed with no connection open (*)  may be replaced
+//	may be replaced  the pool closes its connections: at once if reconnectAfter has            trusted
 //	                   passed, and otherwise at the first list after that time
+//
+// Only [Cluster.setCutOff] changes the standing. The rows with a (*) begin with [membership.dropEvidence].
 //
 // A broker starts as trusted. The list of a broker that is stale or not trusted says nothing about the other brokers,
 // unless that list has just changed. Once the pool has forgotten a broker's own list, no list counts as omitting it.
 type membership struct {
-	cutOff         bool    // the state is "cut off"
-	mayBeReplaced  bool    // the state is "cut off" or "may be replaced"
+	standing       standing
 	reconnectAfter instant // when the pool may close the connections again, see reconnectPause
 
 	lastBrokerList brokerList  // the brokers in this broker's latest Metadata response
 	agreesWith     *sharedList // lastBrokerList, but comparable by pointer; nil if it lacks the broker's own address
 	peerList       peerList    // another broker's list; the broker is cut off if that list omits it
 }
+
+// A standing is one of the states in the table at [membership].
+type standing uint8
+
+const (
+	trusted standing = iota
+	cutOff
+	mayBeReplaced
+)
 
 // A peerList is a second opinion on whether a broker is still in the cluster. For example, the peerList for broker 1 may
 // hold the broker list that broker 2 returned. If that list omits broker 1, then broker 1 may be cut off.
@@ -56,9 +66,9 @@ type peerList struct {
 	list   brokerList
 }
 
-func (m *membership) isCutOff() bool { return m.cutOff }
+func (m *membership) isCutOff() bool { return m.standing == cutOff }
 
-func (m *membership) isTrusted() bool { return !m.mayBeReplaced }
+func (m *membership) isTrusted() bool { return m.standing == trusted }
 
 // ownList returns the brokers in this broker's latest Metadata response, or nil if the pool has none.
 func (m *membership) ownList() brokerList { return m.lastBrokerList }
@@ -67,7 +77,7 @@ func (m *membership) ownList() brokerList { return m.lastBrokerList }
 func (m *membership) noteOwnList(addr string, shared *sharedList) (hasChanged bool) {
 	hasChanged = m.agreesWith != shared && !maps.Equal(shared.list, m.lastBrokerList)
 	if hasChanged && m.lastBrokerList != nil { // the broker still gets updates, so it is not cut off
-		m.peerList = peerList{}
+		m.dropEvidence()
 	}
 
 	m.lastBrokerList = shared.list
@@ -84,9 +94,8 @@ func (m *membership) forgetOwnList() {
 	m.agreesWith = nil
 }
 
-// noteFailedDial records that a dial has failed while no connection was open. It drops the evidence that the broker is
-// cut off, because the other brokers also omit a broker while it restarts.
-func (m *membership) noteFailedDial() { m.peerList = peerList{} }
+// dropEvidence forgets the list that omits the broker. The broker stays cut off until the pool gets the next list.
+func (m *membership) dropEvidence() { m.peerList = peerList{} }
 
 // CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
 // from another broker's Metadata, and has probably lost contact with the controllers, or it has stopped applying metadata.
@@ -135,16 +144,15 @@ func (c *Cluster) notePeerList(from *broker, shared *sharedList) {
 }
 
 // setCutOff marks b as cut off, or ends the mark, as the table at [membership] shows. The caller holds c.mu.
-func (c *Cluster) setCutOff(b *broker, cutOff bool) {
-	m := &b.membership
-	m.cutOff = cutOff
-	if cutOff {
-		m.mayBeReplaced = true
-		return
-	}
-
-	if m.mayBeReplaced && c.clock.now() >= m.reconnectAfter {
-		m.mayBeReplaced = false
+func (c *Cluster) setCutOff(b *broker, isOmitted bool) {
+	switch m := &b.membership; {
+	case isOmitted:
+		m.standing = cutOff
+	case m.isTrusted():
+	case c.clock.now() < m.reconnectAfter:
+		m.standing = mayBeReplaced
+	default:
+		m.standing = trusted
 		m.reconnectAfter = c.clock.now().Add(reconnectPause)
 		c.retireConnections(b)
 		c.wake()

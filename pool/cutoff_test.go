@@ -188,8 +188,8 @@ func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			b := c.byAddr[stubs[2].Addr()]
-			for _, cutOff := range marks {
-				c.setCutOff(b, cutOff)
+			for _, isOmitted := range marks {
+				c.setCutOff(b, isOmitted)
 			}
 			return c.rank(b, &Want{}, c.clock.now())
 		}
