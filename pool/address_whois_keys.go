@@ -11,7 +11,7 @@ import (
 // This file identifies the broker on a connection by the groups or transactional ids (keys) that it coordinates. The pool
 // first probes a key with a request that succeeds only at the key's coordinator. If the probe succeeds, and the broker
 // then says that broker 2 coordinates the key, the connection leads to broker 2. Both responses come from the same broker,
-// over one connection, so this works even if that broker's metadata is stale. But it can be wrong while the key moves to
+// over one connection, so this works even if that broker's metadata is old. But it can be wrong while the key moves to
 // another broker (see settlePause).
 
 const (

@@ -70,7 +70,7 @@ func (l *Lease) ping(ctx context.Context) error {
 // the broker list. All of these must be true:
 //   - The cluster is large (see manyBrokers).
 //   - The pool discovered the broker through Metadata, and the broker supports ApiVersions.
-//   - The other brokers still list the broker (see [Cluster.CutOff]).
+//   - The other brokers still list the broker (see cutoff.go).
 //   - The connection is known to be logged in, or to need no login (see [kafkaconn.Conn.Accepted]). An ApiVersions
 //     ping would not reveal a missing login, because a SASL listener answers ApiVersions without one.
 func (l *Lease) mayPingWithoutList() bool {

@@ -60,8 +60,8 @@ func BenchmarkPeek(b *testing.B) {
 	lease := acquire(b, newCluster(b, nil, kafkatest.Addrs(stub)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if lease.conn.Stale(0) {
-			b.Fatal("stale")
+		if lease.conn.ClosedByBroker(0) {
+			b.Fatal("the broker has closed the connection")
 		}
 	}
 }

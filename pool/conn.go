@@ -35,9 +35,9 @@ const (
 	absent
 )
 
-// staleAfter is how long a connection must have been idle before the pool checks whether the broker has closed it. A
-// connection that was used more recently is almost certainly still open.
-const staleAfter = 10 * time.Millisecond
+// checkSocketAfter is how long a connection must have been idle before the pool checks whether the broker has closed it.
+// A connection that was used more recently is almost certainly still open.
+const checkSocketAfter = 10 * time.Millisecond
 
 // expired returns the reason why the pool must close an idle connection. If the connection is still usable, the result is
 // the constant keep.
@@ -50,8 +50,8 @@ func (c *conn) expired(now instant, cfg *Config) closeReason {
 		return closedSession
 	case idle > cfg.MaxIdleTime:
 		return closedIdle
-	case idle > staleAfter && c.Stale(idle):
-		return closedStale
+	case idle > checkSocketAfter && c.ClosedByBroker(idle):
+		return closedByBroker
 	default:
 		return keep
 	}

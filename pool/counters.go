@@ -13,7 +13,7 @@ const (
 	keep closeReason = iota
 	closedBroken
 	closedReset
-	closedStale
+	closedByBroker
 	closedIdle
 	closedLifetime
 	closedSession
@@ -25,7 +25,7 @@ const (
 var closeReasonNames = [closeReasons]string{
 	closedBroken:   "broken",   // an exchange failed or was canceled, or the connection went silent (see alive.go)
 	closedReset:    "reset",    // another connection or its SASL session was lost, or the address may lead to another broker now
-	closedStale:    "stale",    // the broker closed it while it was idle
+	closedByBroker: "stale",    // the broker closed it while it was idle
 	closedIdle:     "idle",     // it was idle for MaxIdleTime, or was opened only to check a certificate
 	closedLifetime: "lifetime", // it reached its maximum age, which is at most MaxLifetime
 	closedSession:  "session",  // the re-authentication failed or came too late, or [Lease.Retire] was called

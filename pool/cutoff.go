@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// This file detects brokers that are cut off from the controllers. Such a broker keeps responding, but returns outdated
-// coordinators from stale metadata. Its responses look normal, but the other brokers stop listing it. Pings and Metadata
+// This file detects brokers that are cut off from the controllers. Such a broker keeps responding, but returns
+// coordinators from outdated metadata. Its responses look normal, but the other brokers stop listing it. Pings and Metadata
 // refreshes already give the pool each broker's list of brokers. The pool compares those lists, and prefers brokers that
 // are not cut off (see [Cluster.rank]).
 //
@@ -97,11 +97,10 @@ func (m *membership) forgetOwnList() {
 // dropEvidence forgets the list that omits the broker. The broker stays cut off until the pool gets the next list.
 func (m *membership) dropEvidence() { m.peerList = peerList{} }
 
-// CutOff returns the addresses of brokers that still respond, but from outdated metadata. Either such a broker is missing
-// from another broker's Metadata, and has probably lost contact with the controllers, or it has stopped applying metadata.
-// CutOff takes no lock and sends no request. The caller must not change the result.
-func (c *Cluster) CutOff() []string {
-	if addrs := c.cutOff.Load(); addrs != nil {
+// Outdated returns the addresses of brokers that still respond, but from outdated metadata, because they are cut off or
+// stale (see the package's terms). Outdated takes no lock and sends no request. The caller must not change the result.
+func (c *Cluster) Outdated() []string {
+	if addrs := c.outdated.Load(); addrs != nil {
 		return *addrs
 	}
 	return nil
@@ -121,7 +120,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	if hasChanged || !hasOldMetadata { // an old list must not make newer brokers look cut off
 		c.notePeerList(from, shared)
 	}
-	c.publishCutOff()
+	c.publishOutdated()
 }
 
 // notePeerList applies the list that one broker has returned to all other brokers. The caller holds c.mu.
@@ -185,8 +184,8 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	return false
 }
 
-// publishCutOff updates the result of [Cluster.CutOff]. The caller holds c.mu.
-func (c *Cluster) publishCutOff() {
+// publishOutdated updates the result of [Cluster.Outdated]. The caller holds c.mu.
+func (c *Cluster) publishOutdated() {
 	c.staleOffset = 0
 	for _, b := range c.brokers {
 		if b.discovered && b.progress.stale {
@@ -200,8 +199,8 @@ func (c *Cluster) publishCutOff() {
 			addrs = append(addrs, b.addr)
 		}
 	}
-	if !slices.Equal(addrs, c.CutOff()) {
-		c.cutOff.Store(&addrs)
+	if !slices.Equal(addrs, c.Outdated()) {
+		c.outdated.Store(&addrs)
 		c.serveQueue()
 	}
 }

@@ -31,7 +31,7 @@ func behindAlias(t *testing.T, test func(*testing.T, *Cluster, []*kafkatest.Stub
 		c := newCluster(t, network, []string{alias}, func(cfg *Config) { cfg.AddressMap = map[string]string{alias: stubs[0].Addr()} })
 		c.Start()
 		time.Sleep(10 * time.Minute)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 		test(t, c, stubs)
 	})
 }
@@ -47,17 +47,17 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// When broker 3 stops and disappears from Metadata, [Cluster.CutOff] must report nothing. The bootstrap address here is an
+// When broker 3 stops and disappears from Metadata, [Cluster.Outdated] must report nothing. The bootstrap address here is an
 // alias for broker 1, so it still responds. The pool must not mistake those responses for broker 3's.
 func TestStoppedBrokerIsNotReportedAsCutOffFromTheCluster(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)
 		time.Sleep(noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 
 		time.Sleep(10 * time.Minute)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 		require.Equal(t, 1, stubs[0].Open(), "the extra connection through the alias is closed once it is idle")
 	})
 }
@@ -67,7 +67,7 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 		formCluster(stubs[1:]...)
 		time.Sleep(noticeWithin)
 		for range 20 {
-			require.Equal(t, []string{alias}, c.CutOff())
+			require.Equal(t, []string{alias}, c.Outdated())
 			lease, err := c.AcquireFor(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
 			require.NoError(t, err)
 			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even a broker in Want.Avoid is better than a cut-off broker")
@@ -77,7 +77,7 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 
 		formCluster(stubs...)
 		time.Sleep(noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 	})
 }
 
@@ -90,7 +90,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookIsolated(t *testing.T) {
 		formCluster(stubs[1:]...) // stubs[0] is now cut off, so its Metadata never shows that stubs[2] is back
 		time.Sleep(time.Minute)
 		for range 100 {
-			require.Equal(t, []string{alias}, c.CutOff())
+			require.Equal(t, []string{alias}, c.Outdated())
 			time.Sleep(200 * time.Millisecond)
 		}
 	})
@@ -108,7 +108,7 @@ func TestPoolStopsReportingABrokerAsUnresponsiveOnceItLeavesTheCluster(t *testin
 
 		formCluster(stubs[:2]...)
 		time.Sleep(noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 		require.Empty(t, c.Lost())
 	})
 }
@@ -134,7 +134,7 @@ func withCutOffBroker(t *testing.T, test func(t *testing.T, c *Cluster, stubs []
 		time.Sleep(time.Minute)
 		formCluster(stubs[:2]...)
 		time.Sleep(time.Minute)
-		require.Equal(t, []string{stubs[2].Addr()}, c.CutOff())
+		require.Equal(t, []string{stubs[2].Addr()}, c.Outdated())
 		test(t, c, stubs, &target)
 	})
 }
@@ -150,7 +150,7 @@ func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
 		target.Store(replacement)
 		formCluster(stubs[:3]...)
 		time.Sleep(noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 		_, err = lookup(t.Context(), held, "orders")
 		require.NoError(t, err, "a lookup in progress must not fail")
 		held.Release()
@@ -173,7 +173,7 @@ func TestPoolReconnectsOnlyOnceToACutOffBrokerThatReturns(t *testing.T) {
 
 		formCluster(stubs[:3]...)
 		time.Sleep(noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 		closed := c.Stats().Retired["reset"]
 		require.Positive(t, closed)
 
@@ -218,7 +218,7 @@ func TestOldConnectionsDoNotMakeANewBrokerLookCutOff(t *testing.T) {
 			stubs[i].SetBrokers(all...)
 		}
 
-		require.Never(t, func() bool { return slices.Contains(c.CutOff(), stubs[3].Addr()) }, time.Minute, 100*time.Millisecond)
+		require.Never(t, func() bool { return slices.Contains(c.Outdated(), stubs[3].Addr()) }, time.Minute, 100*time.Millisecond)
 	})
 }
 
@@ -232,6 +232,6 @@ func TestMarkThatComesAndGoesCausesNoFloodOfLogins(t *testing.T) {
 
 		formCluster(stubs[:3]...)
 		time.Sleep(reconnectPause + noticeWithin)
-		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Outdated())
 	})
 }

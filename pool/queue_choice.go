@@ -13,9 +13,9 @@ const (
 	rankFallback                    // a bootstrap address that Metadata does not list, while enough discovered brokers work
 	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid
 	rankMayBeReplaced               // the broker is no longer cut off, but its connections may still lead to an old machine
-	rankCutOff                      // the broker still responds, but it is cut off or stale
+	rankOutdated                    // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
-	rankCallerAvoidsCutOff          // a broker that is cut off or stale, and that the caller has also asked to avoid
+	rankCallerAvoidsOutdated        // an outdated broker that the caller has also asked to avoid
 	rankNone                        // worse than any broker; a search starts with this rank
 )
 
@@ -26,11 +26,11 @@ func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 	isFallback := isUnlisted && !c.onBootstrap()
 	switch {
 	case callerAvoids && isOutdated:
-		return rankCallerAvoidsCutOff
+		return rankCallerAvoidsOutdated
 	case b.health.avoid(now):
 		return rankAvoided
 	case isOutdated:
-		return rankCutOff
+		return rankOutdated
 	case !b.membership.isTrusted():
 		return rankMayBeReplaced
 	case callerAvoids && isFallback:

@@ -198,7 +198,7 @@ func (c *Cluster) compareOffsets(offsets map[*broker]int64, target int64) {
 			b.log.Info("the broker is applying metadata again")
 		}
 	}
-	c.publishCutOff()
+	c.publishOutdated()
 }
 
 func (b *broker) logStale(offset, expected int64) {

@@ -79,7 +79,7 @@ func (c *Cluster) keepsNew(b *broker, cn *conn) bool {
 		other.progress.mayBeOld = true
 	}
 	*p = progress{offset: cn.offset, stale: isStale}
-	c.publishCutOff()
+	c.publishOutdated()
 	return true
 }
 

@@ -87,7 +87,7 @@ func TestPoolLeavesAStaleBrokerIfOnlyOneAddressWorks(t *testing.T) {
 						k.stubs[2].Forget()
 						k.lookUpOn(t, 4)
 						require.Zero(t, k.stubs[2].Count(kafkawire.APIKeyFindCoordinator), "%d connections", connections)
-						require.Empty(t, k.CutOff())
+						require.Empty(t, k.Outdated())
 						require.False(t, k.StandsStill())
 					})
 				}
@@ -114,11 +114,11 @@ func TestOnlyAdvertisedAddressIsStaleOnceALoadBalancerShowsAHigherOffset(t *test
 	withKRaft(t, kraftOptions{adjust: []func(*Config){reachesBroker3}}, func(t *testing.T, k *kraftCluster) {
 		k.stall()
 		time.Sleep(2*offsetsInterval + time.Second)
-		require.Empty(t, k.CutOff())
+		require.Empty(t, k.Outdated())
 
 		balancer.sticks.Store(false)
 		time.Sleep(offsetsInterval)
-		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.Outdated())
 	})
 }
 
@@ -148,11 +148,11 @@ func TestLoadBalancerIsStaleWhileItLeadsOnlyToABrokerBelowTheFloor(t *testing.T)
 		balancer.sticks.Store(true)
 		k.stubs[0].Disconnect()
 		time.Sleep(2 * pingInterval)
-		require.Never(t, func() bool { return k.CutOff() == nil }, 5*time.Minute, time.Second)
+		require.Never(t, func() bool { return k.Outdated() == nil }, 5*time.Minute, time.Second)
 
 		balancer.sticks.Store(false)
 		time.Sleep(maxStandstillPause + staleWithin)
-		require.Empty(t, k.CutOff())
+		require.Empty(t, k.Outdated())
 	})
 }
 
@@ -205,7 +205,7 @@ func TestSilentConnectionIsNotReplacedByOneBelowTheFloor(t *testing.T) {
 		k.stubs[0].On(kafkawire.APIKeyAPIVersions, func(*kafkatest.Request) {})
 
 		time.Sleep(staleWithin)
-		require.Equal(t, []string{alias}, k.CutOff())
+		require.Equal(t, []string{alias}, k.Outdated())
 	})
 }
 

@@ -74,7 +74,7 @@ func TestOffsetThatRarelyGrowsCausesNoWarningAndFewConnections(t *testing.T) {
 			withKRaft(t, kraftOptions{offsets: offsets, adjust: adjust}, func(t *testing.T, k *kraftCluster) {
 				time.Sleep(15 * time.Minute)
 				accepted := k.accepted()
-				require.Never(t, func() bool { return k.StandsStill() || k.CutOff() != nil }, 30*time.Minute, offsetsInterval)
+				require.Never(t, func() bool { return k.StandsStill() || k.Outdated() != nil }, 30*time.Minute, offsetsInterval)
 				require.LessOrEqual(t, k.accepted()-accepted, 3*standstillDials)
 			})
 		})

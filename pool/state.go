@@ -21,7 +21,7 @@ type Cluster struct {
 	logRate        lograte.Limiter
 	id             identity
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
-	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
+	outdated       atomic.Pointer[[]string]         // the result of Outdated; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -65,7 +65,7 @@ type Cluster struct {
 
 	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
 	offsetsDue       instant // when the next round of stale.go is due, or endOfTime during a round
-	staleOffset      int64   // the highest offset of a stale discovered broker, or 0; [Cluster.publishCutOff] updates it
+	staleOffset      int64   // the highest offset of a stale discovered broker, or 0; [Cluster.publishOutdated] updates it
 	standstill       standstill
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
@@ -97,7 +97,7 @@ type discovery struct {
 	// askedAddrs has the addresses that were used for recent Metadata refreshes. The next refresh prefers another address,
 	// so that the brokers take turns.
 	askedAddrs []string
-	// These two fields are set when a Metadata response leaves out brokers that seem to work. The response may be stale, so
+	// These two fields are set when a Metadata response leaves out brokers that seem to work. The response may be outdated, so
 	// the pool keeps those brokers for now (see [Cluster.keepOmitted]).
 	omittingSender string   // the address that sent the response
 	omittedAddrs   []string // the addresses of the brokers that it left out

@@ -136,7 +136,7 @@ func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 		require.True(t, m.Ready())
 		require.Empty(t, m.AddressProblems())
 		require.Empty(t, m.Lost())
-		require.Empty(t, m.CutOff())
+		require.Empty(t, m.Outdated())
 	}
 }
 

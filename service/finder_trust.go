@@ -82,9 +82,9 @@ func (f *Finder) mixedFailure() *LookupError {
 	return nil
 }
 
-// outdatedFailure returns an error if the broker at addr has outdated metadata, see [pool.Cluster.CutOff].
+// outdatedFailure returns an error if the broker at addr has outdated metadata, see [pool.Cluster.Outdated].
 func (f *Finder) outdatedFailure(addr string) *LookupError {
-	if !slices.Contains(f.cluster.CutOff(), addr) {
+	if !slices.Contains(f.cluster.Outdated(), addr) {
 		return nil
 	}
 	return failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+addr+", or has applied newer metadata")

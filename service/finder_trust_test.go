@@ -104,11 +104,11 @@ func TestResponseIsOutdatedIfItsBrokerWasStaleWhenItWasAsked(t *testing.T) {
 		time.Sleep(time.Minute)
 		l.kill(1)
 		l.kill(2)
-		require.Equal(t, []string{brokerAddr(3)}, s.cluster.CutOff())
+		require.Equal(t, []string{brokerAddr(3)}, s.cluster.Outdated())
 
 		go func() {
 			defer close(arrive)
-			assert.Eventually(t, func() bool { return s.cluster.CutOff() == nil }, time.Minute, time.Millisecond)
+			assert.Eventually(t, func() bool { return s.cluster.Outdated() == nil }, time.Minute, time.Millisecond)
 		}()
 		results, err := s.finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{groupOnBroker2})
 		require.NoError(t, err)

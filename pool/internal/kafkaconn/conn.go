@@ -182,15 +182,15 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 	return err
 }
 
-// readTestAfter is how long a connection must have been idle before [Conn.Stale] tests it with a read, which blocks for a
-// millisecond. Stale uses this test only if it can't peek at the socket, that is, check for data without consuming any.
+// readTestAfter is how long a connection must have been idle before [Conn.ClosedByBroker] tests it with a read, which
+// blocks for a millisecond. The test is needed only if we can't peek at the socket, that is, check for data without
+// consuming any.
 const readTestAfter = time.Second
 
-// Stale reports whether the broker has closed an idle connection, or has sent unexpected bytes on it. The
-// argument is how long the connection has been idle. Stale normally peeks at the socket. If the transport
-// doesn't support that, Stale tries a short read instead, but only if idle is at least readTestAfter. Before
-// then, it assumes that the connection is fine.
-func (c *Conn) Stale(idle time.Duration) bool {
+// ClosedByBroker reports whether the broker has closed a connection that has been idle for the given time, or has sent
+// unexpected bytes on it. It normally peeks at the socket. If the transport doesn't support that, it tries a short read
+// instead, but only if idle is at least readTestAfter. Before then, it assumes that the connection is fine.
+func (c *Conn) ClosedByBroker(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet
 	}

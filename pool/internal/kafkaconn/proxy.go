@@ -42,7 +42,7 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 			nc.Close()
 			return nil, explainProxy(at.Host, addr, err)
 		}
-		return nc, nil // return nc itself, because package proxy's wrapper would hide the socket from [Conn.Stale]
+		return nc, nil // return nc itself, because package proxy's wrapper would hide the socket from [Conn.ClosedByBroker]
 	}
 }
 

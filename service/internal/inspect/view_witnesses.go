@@ -21,7 +21,7 @@ const fewWitnesses = 5
 // fault, it chooses all listed brokers. Otherwise it chooses a small sample, plus the brokers that matter to the call
 // according to the first Metadata response. [laterWitnesses] may add more brokers afterward.
 func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
-	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
+	poolSeesFault := i.cluster.Outdated() != nil || i.cluster.Lost() != nil
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
 		return first.nodes
 	}
