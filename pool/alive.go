@@ -232,7 +232,7 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.offset = fresh.offset
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
-	cn.identifiedUntil = 0
+	cn.identifiedUntil = longAgo
 	if b.identifiedConn == cn {
 		b.identifiedConn = nil
 	}

@@ -6,12 +6,16 @@ import (
 	"time"
 )
 
-// An instant is a reading of a [clock]. Readings begin at 1, so 0 can mean that something has not happened yet, or is not
-// scheduled. Compare instants with the usual operators.
+// An instant is a reading of a [clock]. Readings begin at 1. Compare instants with the usual operators.
 type instant int64
 
-// endOfTime is later than every reading, so whatever is due then doesn't start. Adding to it would overflow.
-const endOfTime instant = math.MaxInt64
+const (
+	// longAgo, the zero value, is earlier than every reading. Work that is due then starts at once, and a pause that ends
+	// then is over. As the time of the last event of some kind, it means that there has been none.
+	longAgo instant = 0
+	// endOfTime is later than every reading, so work that is due then doesn't start. Adding to it would overflow.
+	endOfTime instant = math.MaxInt64
+)
 
 func (t instant) Add(d time.Duration) instant { return t + instant(d) }
 
@@ -36,9 +40,9 @@ func (c clock) now() instant { return instant(1).Add(time.Since(c.start)) }
 
 func (c clock) at(t time.Time) instant { return instant(1).Add(t.Sub(c.start)) }
 
-// timeOf converts a reading of the clock to a time. It returns the zero time for 0, which means never.
+// timeOf converts a reading of the clock to a time. It returns the zero time for longAgo.
 func (c clock) timeOf(at instant) time.Time {
-	if at == 0 {
+	if at == longAgo {
 		return time.Time{}
 	}
 	return c.start.Add(at.Sub(1))

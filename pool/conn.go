@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A conn is a connection together with the pool's bookkeeping for it. Times are readings of Cluster.clock, in nanoseconds.
+// A conn is a connection together with the pool's bookkeeping for it.
 type conn struct {
 	*kafkaconn.Conn
 	accepted        bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. A time of 0
-// means never.
+// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. The times are
+// endOfTime if the session doesn't expire.
 type session struct {
 	mechanism  string
 	expiringAt instant // from this time on, a refused request may mean that the session has expired
@@ -33,7 +33,8 @@ func newSession(of kafkaconn.Session, clock clock) *session {
 	if of.Mechanism == "" {
 		return nil
 	}
-	s, begun := &session{mechanism: of.Mechanism}, clock.at(of.Begun)
+	s := &session{mechanism: of.Mechanism, expiringAt: endOfTime, renewAt: endOfTime, endsAt: endOfTime}
+	begun := clock.at(of.Begun)
 	switch {
 	case of.Lifetime == 0:
 	case of.Lifetime < minSession:
@@ -46,18 +47,16 @@ func newSession(of kafkaconn.Session, clock clock) *session {
 	return s
 }
 
-func (s *session) expiring(now instant) bool {
-	return s != nil && s.expiringAt != 0 && now >= s.expiringAt
-}
-func (s *session) due(now instant) bool  { return s != nil && s.renewAt != 0 && now >= s.renewAt }
-func (s *session) over(now instant) bool { return s != nil && s.endsAt != 0 && now >= s.endsAt }
+func (s *session) expiring(now instant) bool { return s != nil && now >= s.expiringAt }
+func (s *session) due(now instant) bool      { return s != nil && now >= s.renewAt }
+func (s *session) over(now instant) bool     { return s != nil && now >= s.endsAt }
 
 // status returns the values for [BrokerStatus.Mechanism] and [BrokerStatus.RenewIn].
 func (s *session) status(now instant) (mechanism string, renewIn *time.Duration) {
 	if s == nil {
 		return "", nil
 	}
-	if s.renewAt != 0 {
+	if s.renewAt != endOfTime {
 		in := max(0, s.renewAt.Sub(now))
 		renewIn = &in
 	}

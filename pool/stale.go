@@ -72,7 +72,7 @@ func (c *Cluster) runRound() {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.discovery.pausedUntil = 0
+	c.discovery.pausedUntil = longAgo
 	c.offsetsDue = c.clock.now().Add(offsetsInterval)
 	c.wake()
 }

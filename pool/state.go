@@ -54,7 +54,7 @@ type Cluster struct {
 	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
-	renewalAt    instant             // when the next SASL session must be renewed, or 0
+	renewalAt    instant             // when the next SASL session must be renewed, or endOfTime
 	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
 	warmNext     int                 // whose turn it is for a background dial, so that hanging dials can't starve a broker
 	prepareUntil instant             // when the effect of [Cluster.Prepare] ends

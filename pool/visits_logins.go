@@ -103,7 +103,7 @@ func (c *Cluster) loginSucceeded(b *broker) {
 		//   - The credentials' issuer (a token endpoint, a KDC or AWS) caused the pause. All addresses share that issuer, and
 		//     it has just worked for b.
 		if hadRefused || other.logins.refusedByIssuer {
-			other.logins.refusedUntil = 0
+			other.logins.refusedUntil = longAgo
 		}
 	}
 }
