@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/poll"
 )
 
 type brokersCmd struct {
@@ -76,17 +77,12 @@ func (c *brokersCmd) Run(inv *invocation) error {
 // returns the last response when the timeout is up.
 func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coordsvcv1.ListBrokersResponse, error) {
 	const pause = 250 * time.Millisecond
-	for end := time.Now().Add(timeout); ; {
-		list, err := api.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
-		if err != nil || !mayLackBrokers(list) || time.Until(end) < pause {
-			return list, err
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
+	ask := func() (*coordsvcv1.ListBrokersResponse, error) {
+		return api.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
 	}
+	isComplete := func(list *coordsvcv1.ListBrokersResponse) bool { return !mayLackBrokers(list) }
+	lastPause := time.Now().Add(timeout - pause) // so that no call begins after the timeout
+	return poll.Until(ctx, lastPause, pause, ask, isComplete)
 }
 
 // mayLackBrokers reports whether the list of brokers may be incomplete, because the response has a gap (something that

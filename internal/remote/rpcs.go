@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/poll"
 )
 
 const brokersPath = "/v1/brokers"
@@ -98,16 +99,7 @@ const settlePoll = 100 * time.Millisecond
 
 // getSettled repeats a GET until settled returns true for the response, which gives a newly started service time to
 // connect to Kafka. It stops at the first error. Once the client's timeout has passed, it returns the latest response.
-func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(M) bool) (M, error) {
-	for deadline := time.Now().Add(c.timeout); ; {
-		resp, err := get[T, M](ctx, c, path, req)
-		if err != nil || settled(resp) || time.Now().After(deadline) {
-			return resp, err
-		}
-		select {
-		case <-time.After(settlePoll):
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
+func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(*T) bool) (*T, error) {
+	ask := func() (*T, error) { return get[T, M](ctx, c, path, req) }
+	return poll.Until(ctx, time.Now().Add(c.timeout), settlePoll, ask, settled)
 }
