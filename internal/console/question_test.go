@@ -53,7 +53,9 @@ func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 
 		var without []string
 		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys|partitions)[^"]*)"`) {
-			if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
+			if !strings.Contains(link, "cluster=staging") {
+				require.NotContains(t, link, "ignoreTopics", "an exception must not reach another cluster")
+			} else if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
 				without = append(without, link)
 			}
 		}
@@ -62,6 +64,27 @@ func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 		require.ElementsMatch(t, append(formWithField, remove...), without, path)
 		require.NotContains(t, c.get(remove[0]).text(), "Ignoring", path)
 	}
+}
+
+func TestExceptionsStayInTheirCluster(t *testing.T) {
+	c := startAsOnCall(t)
+	require.Contains(t, c.get("brokers?ignoreBrokers=3").findAll(`href="([^"]*)"`), "brokers?cluster=staging&ignoreBrokers=3", "no cluster is chosen yet")
+
+	longList := c.post("lookup?cluster=staging&ignoreBrokers=3", url.Values{"keys": {strings.Join(democluster.Names(500), "\n")}})
+	require.Contains(t, longList.findAll(`formaction="([^"]*)"`), "lookup?cluster=prod-us")
+
+	longException := c.post("ok-to-stop?cluster=staging", url.Values{"nodeIds": {"2"}, "ignoreTopics": {manyTopics()}})
+	require.Contains(t, longException.findAll(`href="([^"]*)"`), "ok-to-stop?cluster=prod-us&nodeIds=2")
+	require.Empty(t, longException.findAll(`formaction="([^"]*)"`))
+}
+
+// manyTopics returns a list of topics that is too long for a link.
+func manyTopics() string {
+	var topics []string
+	for n := range 50 {
+		topics = append(topics, strings.Repeat("t", 100+n))
+	}
+	return strings.Join(topics, ",")
 }
 
 func TestPageSaysThatItDoesNotUseAFixedField(t *testing.T) {
@@ -116,4 +139,44 @@ func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStartPageWithLongExceptionsChecksAgain(t *testing.T) {
+	simulate(t, consoletest.Start, func(t *testing.T, c client) {
+		page := c.post("lookup?cluster=staging", url.Values{"ignoreTopics": {manyTopics()}})
+		page.requireText(t, http.StatusOK, "Ignoring 50 topics", "too long to fit in a URL")
+
+		action := page.findAll(`id="question" method="post" action="([^"#]*)`)[0]
+		c.post(action, url.Values{"keys": {""}, "keyType": {"GROUP"}}).requireText(t, http.StatusOK, "is healthy", "Ignoring 50 topics")
+	})
+}
+
+func TestHugeOptionIsNotRepeatedInThePage(t *testing.T) {
+	c := startAsOnCall(t)
+	huge := strings.Repeat("1,", 100_000)
+	for _, name := range []string{"ignoreBrokers", "hosts", "color"} {
+		page := c.post("lookup?cluster=staging", url.Values{name: {huge}})
+		require.Equal(t, http.StatusBadRequest, page.status, name)
+		require.Less(t, len(page.html), 2*len(huge), name)
+	}
+}
+
+func TestLongerTimeoutIsOfferedOnlyIfItCanHelp(t *testing.T) {
+	const offer = "Check with a timeout of"
+	simulate(t, consoletest.Start, func(t *testing.T, c client) {
+		noLeader := c.get("partitions?cluster=outage&timeout=5s").text()
+		require.Contains(t, noLeader, "Could not check")
+		require.NotContains(t, noLeader, offer)
+	})
+
+	c := startAsOnCall(t)
+	c.site.Slow.Lock()
+	defer c.site.Slow.Unlock()
+	require.Contains(t, c.get("lookup?cluster=staging&keys=orders&timeout=50ms").text(), offer)
+}
+
+func TestPageSaysThatItLimitsATimeout(t *testing.T) {
+	c := startAsOnCall(t)
+	c.get("keys?cluster=staging&timeout=1h").requireText(t, http.StatusOK, "Waiting up to 1h (the service limits it to ")
+	c.get("keys?cluster=staging&timeout=20s").requireText(t, http.StatusOK, "Waiting up to 20s Remove")
 }
