@@ -72,7 +72,7 @@ func (c *Cluster) runRound() {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.discovery.pausedUntil = 0
+	c.discovery.pausedUntil = longAgo
 	c.offsetsDue = c.clock.now().Add(offsetsInterval)
 	c.wake()
 }
@@ -198,7 +198,7 @@ func (c *Cluster) compareOffsets(offsets map[*broker]int64, target int64) {
 			b.log.Info("the broker is applying metadata again")
 		}
 	}
-	c.publishCutOff()
+	c.publishOutdated()
 }
 
 func (b *broker) logStale(offset, expected int64) {
