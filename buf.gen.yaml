@@ -1,22 +1,16 @@
 version: v2
-# The messages and the client are in api/coordsvcv1, so that clients do not compile the
-# gateway. go_package in the .proto still names api/gen/coordsvc/v1, which has aliases:
-# another value would break the contract.
 plugins:
   - local: .tools/protoc-gen-go
     out: .
-    opt: &client
-      - module=github.com/coordsvc/coordsvc
-      - Mcoordsvc/v1/coordinators.proto=github.com/coordsvc/coordsvc/api/coordsvcv1
+    opt: module=github.com/coordsvc/coordsvc
   - local: .tools/protoc-gen-go-grpc
     out: .
-    opt: *client
+    opt: module=github.com/coordsvc/coordsvc
   - local: .tools/protoc-gen-grpc-gateway
-    out: api/gen
+    out: internal/gateway
     opt:
       - paths=source_relative
-      - standalone=true # the gateway imports the client's package
-      - Mcoordsvc/v1/coordinators.proto=github.com/coordsvc/coordsvc/api/coordsvcv1
+      - standalone=true # a package of its own, so that Go clients don't compile the gateway
       - grpc_api_configuration=api/proto/coordsvc/v1/http.yaml
   - local: .tools/protoc-gen-openapiv2
     out: api/openapi/generated # emptied first: nothing by hand may be in it

@@ -23,9 +23,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/status"
 
-	gateway "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/console"
+	gateway "github.com/coordsvc/coordsvc/internal/gateway/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
