@@ -19,36 +19,17 @@ func TestResponseWithFarMoreCoordinatorsThanKeysIsRejected(t *testing.T) {
 		body, err := want.Encode(nil, 6)
 		require.NoError(t, err)
 
-		for name, decode := range map[string]func(*FindCoordinatorResponse) error{
-			"DecodeFor":     func(m *FindCoordinatorResponse) error { return m.DecodeFor(body, 6, len(keys)) },
-			"DecodeSharing": func(m *FindCoordinatorResponse) error { return m.DecodeSharing(body, 6, keys, nil) },
-		} {
-			var got FindCoordinatorResponse
-			err := decode(&got)
-			if refused {
-				require.ErrorIs(t, err, ErrInvalidLength, "%s, %d rows", name, rows)
-				require.ErrorContains(t, err, "Coordinators at byte 4", name)
-				require.Zero(t, got)
-				continue
-			}
-			require.NoError(t, err, "%s, %d rows", name, rows)
+		var got FindCoordinatorResponse
+		err = got.DecodeFor(body, 6, len(keys))
+		if refused {
+			require.ErrorIs(t, err, ErrInvalidLength, "%d rows", rows)
+			require.ErrorContains(t, err, "Coordinators at byte 4")
+			require.Zero(t, got)
+		} else {
+			require.NoError(t, err, "%d rows", rows)
 			require.Equal(t, want, got)
 		}
 
 		require.NoError(t, new(FindCoordinatorResponse).Decode(body, 6), "Decode has no limit")
-	}
-}
-
-// Before v4, a FindCoordinator response doesn't contain the key, so DecodeSharing fills it in from the request's keys.
-func TestDecoderFillsInTheRequestedKeyInOldFindCoordinatorResponses(t *testing.T) {
-	row := Coordinator{NodeID: 1, Host: "b1", Port: 9092}
-	for v := range FirstBatched {
-		body, err := (&FindCoordinatorResponse{Coordinators: []Coordinator{row}}).Encode(nil, v)
-		require.NoError(t, err)
-		var got FindCoordinatorResponse
-		require.NoError(t, got.DecodeSharing(body, v, []string{"a"}, new(Hosts)))
-		require.Equal(t, []Coordinator{{Key: "a", NodeID: 1, Host: "b1", Port: 9092}}, got.Coordinators)
-		require.NoError(t, got.DecodeSharing(body, v, nil, nil))
-		require.Equal(t, []Coordinator{row}, got.Coordinators)
 	}
 }

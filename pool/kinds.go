@@ -73,7 +73,7 @@ var requestKinds = []requestKind{
 }
 
 // kindOf looks up each request in requestKinds, and returns the kind that can do the most harm to the broker. An unlisted
-// request is assumed to block a broker thread. [Lease.ExpectZooKeeper] and [Lease.ExpectSlow] override the table.
+// request is assumed to block a broker thread. [Lease.ExpectZooKeeper] overrides the table.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -86,9 +86,8 @@ func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 		}
 	}
 	if l.expectsZooKeeper {
-		worst.waits = forZooKeeper
+		worst.waits, worst.slow = forZooKeeper, true
 	}
-	worst.slow = worst.slow || l.expectsSlow
 	worst.likePing = worst.likePing && !worst.slow && len(reqs) == 1
 	return worst
 }
@@ -150,5 +149,4 @@ func (c *conn) usesZooKeeper() bool {
 func (l *Lease) ExpectZooKeeper() {
 	l.mustBeHeld("ExpectZooKeeper")
 	l.expectsZooKeeper = true
-	l.expectsSlow = true
 }

@@ -65,10 +65,11 @@ func fetchAllTopics(t *testing.T, lease *Lease) error {
 	return lease.Do(t.Context(), &kafkawire.MetadataRequest{AllTopics: true}, new(kafkawire.MetadataResponse))
 }
 
-func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
-	lease := acquire(t, c)
-	lease.ExpectSlow()
-	return lease
+// fetchAllTopicsYielding is like fetchAllTopics, but with low priority, so the pool expects a large and slow response.
+func fetchAllTopicsYielding(t *testing.T, lease *Lease) error {
+	defer lease.Release()
+	lease.responded = true // no ping, which the stub would treat like the request
+	return lease.Do(Yielding(t.Context(), nil), &kafkawire.MetadataRequest{AllTopics: true}, new(kafkawire.MetadataResponse))
 }
 
 func TestRaisedResponseSizeLimitIsResetWhenAConnectionIsReused(t *testing.T) {
@@ -80,12 +81,15 @@ func TestRaisedResponseSizeLimitIsResetWhenAConnectionIsReused(t *testing.T) {
 		}
 		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(large) })
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
-		require.NoError(t, fetchAllTopics(t, acquireExpectingSlow(t, c)))
+		require.NoError(t, fetchAllTopicsYielding(t, acquire(t, c)))
 		require.ErrorContains(t, fetchAllTopics(t, acquire(t, c)), "announces a frame")
 		require.Equal(t, 1, stub.Accepted(), "both leases had the same connection")
 
 		stub.On(kafkawire.APIKeyMetadata, announceSize(32<<20+1))
-		require.ErrorContains(t, fetchAllTopics(t, acquireExpectingSlow(t, c)), "the maximum is 33554432")
+		slow := acquire(t, c)
+		slow.ExpectZooKeeper() // makes the request a slow one, without an Admit function
+		slow.responded = true  // no ping
+		require.ErrorContains(t, fetchAllTopics(t, slow), "the maximum is 33554432")
 	})
 }
 
@@ -93,7 +97,7 @@ func TestBrokerStaysHealthyWhenARequestExpectedToBeSlowTimesOut(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
-		slow, usual, other := acquireExpectingSlow(t, c), acquire(t, c), acquire(t, c)
+		slow, usual, other := acquire(t, c), acquire(t, c), acquire(t, c)
 		require.NoError(t, fetchAllTopics(t, other))
 		stub.On(kafkawire.APIKeyMetadata, kafkatest.Silent)
 		time.AfterFunc(5*time.Second, func() {
@@ -101,7 +105,7 @@ func TestBrokerStaysHealthyWhenARequestExpectedToBeSlowTimesOut(t *testing.T) {
 				t.Errorf("the state is %d while the response is late", state)
 			}
 		})
-		requireKind(t, fetchAllTopics(t, slow), Timeout)
+		requireKind(t, fetchAllTopicsYielding(t, slow), Timeout)
 		require.Equal(t, BrokerUp, c.Brokers()[0].State)
 		requireKind(t, fetchAllTopics(t, usual), Timeout)
 		require.Equal(t, BrokerSuspect, c.Brokers()[0].State)
