@@ -80,7 +80,7 @@ func TestPoolNegotiatesAPIVersionsEvenIfSomeIPAddressesOfTheHostHang(t *testing.
 			withResolver(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} }))
 		c.Start()
 		time.Sleep(time.Minute)
-		lease, err := c.Acquire(t.Context(), 1) // asks for FindCoordinator v1, which Kafka 0.9 lacks
+		lease, err := c.Acquire(t.Context(), Want{FindCoordinator: 1}) // asks for FindCoordinator v1, which Kafka 0.9 lacks
 		require.NoError(t, err)
 		lease.Release()
 	})

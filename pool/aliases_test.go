@@ -21,7 +21,7 @@ func TestCallerGetsAnotherBrokerThanItAvoidsEvenIfTheOthersAreBusy(t *testing.T)
 				avoided := k.cfg.Bootstrap[0]
 
 				for range 2 * k.cfg.MaxConnectionsPerBroker {
-					lease, err := k.AcquireBut(t.Context(), 0, avoided)
+					lease, err := k.Acquire(t.Context(), Want{Avoid: []string{avoided}})
 					require.NoError(t, err)
 					defer lease.Release()
 					require.NotEqual(t, avoided, lease.Addr())
@@ -38,7 +38,7 @@ func TestCallerGetsTheAliasThatItAvoidsIfNoOtherWorks(t *testing.T) {
 		k.stubs[2].Down()
 		time.Sleep(noticeWithin)
 
-		lease, err := k.AcquireBut(t.Context(), 0, k.cfg.Bootstrap[0])
+		lease, err := k.Acquire(t.Context(), Want{Avoid: []string{k.cfg.Bootstrap[0]}})
 		require.NoError(t, err)
 		defer lease.Release()
 		require.Equal(t, k.cfg.Bootstrap[0], lease.Addr())
@@ -83,7 +83,7 @@ func (k *kraftCluster) useEachBootstrapAddress(t *testing.T, d time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
 		for _, addr := range k.cfg.Bootstrap {
-			lease, err := k.AcquireFor(t.Context(), Want{Addr: addr})
+			lease, err := k.Acquire(t.Context(), Want{Addr: addr})
 			require.NoError(t, err)
 			_, err = lookup(t.Context(), lease, "orders")
 			lease.Release()

@@ -17,7 +17,7 @@ import (
 func yieldingLookup(ctx context.Context, c *Cluster, want Want) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 5*time.Second)
 	defer cancel()
-	lease, err := c.AcquireFor(ctx, want)
+	lease, err := c.Acquire(ctx, want)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ func BenchmarkAcquireRelease(b *testing.B) {
 	c := newCluster(b, nil, kafkatest.Addrs(stub))
 	b.ReportAllocs()
 	for b.Loop() {
-		lease, err := c.Acquire(b.Context(), 0)
+		lease, err := c.Acquire(b.Context(), Want{})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -31,7 +31,7 @@ func BenchmarkAcquireReleaseBusy(b *testing.B) {
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
-			lease, err := c.Acquire(b.Context(), 0)
+			lease, err := c.Acquire(b.Context(), Want{})
 			if err != nil {
 				b.Error(err)
 				return
@@ -72,7 +72,7 @@ func TestAcquiringAnIdleConnectionAllocatesAtMostOnce(t *testing.T) {
 	c := newCluster(t, nil, kafkatest.Addrs(stub))
 	ctx := t.Context()
 	allocs := testing.AllocsPerRun(1000, func() {
-		lease, err := c.Acquire(ctx, 0)
+		lease, err := c.Acquire(ctx, Want{})
 		require.NoError(t, err)
 		lease.Release()
 	})

@@ -29,7 +29,7 @@ func TestTLSAlertIsReportedIfTheDialFunctionDoesTheHandshake(t *testing.T) {
 			return tls.Client(nc, &tls.Config{RootCAs: authority.Pool(), ServerName: "broker-0"})
 		}))
 
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, TLSFailed, "certificate required")
 	})
 }
@@ -78,7 +78,7 @@ func TestPanicWhileConnectingIsAnErrorAndLeavesNoSocketOpen(t *testing.T) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				c := newCluster(t, network, kafkatest.Addrs(stub), breakCallback)
 
-				_, err := c.Acquire(t.Context(), 0)
+				_, err := c.Acquire(t.Context(), Want{})
 				requireKind(t, err, Unreachable, "panic: broken")
 				synctest.Wait()
 				require.Zero(t, stub.Open())

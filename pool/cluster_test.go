@@ -57,13 +57,13 @@ func TestPoolDialsADeadBrokerOnlyTwiceFor1000AcquireCalls(t *testing.T) {
 		var callers sync.WaitGroup
 		for range 1000 {
 			callers.Go(func() {
-				_, err := c.Acquire(t.Context(), 0)
+				_, err := c.Acquire(t.Context(), Want{})
 				requireKind(t, err, Unreachable, "dead:9092", "refused")
 			})
 		}
 		callers.Wait()
 		require.Equal(t, 2, network.Dials("dead:9092"), "one dial and its retry")
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable, "refused") // during the backoff, Acquire returns the last error without dialing
 		require.Equal(t, 2, network.Dials("dead:9092"))
 	})
@@ -74,7 +74,7 @@ func TestFailedDialsBackOffAndLeakNoConnections(t *testing.T) {
 		c := newCluster(t, network, []string{"dead:9092"})
 		begin := time.Now()
 		for range 2000 {
-			_, err := c.Acquire(t.Context(), 0)
+			_, err := c.Acquire(t.Context(), Want{})
 			requireKind(t, err, Unreachable)
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -117,7 +117,7 @@ func TestUnreachableErrorListsEachAddressAndItsCause(t *testing.T) {
 		web := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "web:80"})
 		web.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
 		c := newCluster(t, network, []string{"dead:9092", "web:80"})
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable, "dead:9092", "refused", "web:80", "HTTP")
 		var each kafkaconn.Causes
 		require.ErrorAs(t, err, &each)
@@ -127,7 +127,7 @@ func TestUnreachableErrorListsEachAddressAndItsCause(t *testing.T) {
 		network.SetSilent("lost:9092", true)
 		c = newCluster(t, network, []string{"lost:9092"})
 		begin := time.Now()
-		_, err = c.Acquire(t.Context(), 0)
+		_, err = c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable, "lost:9092", "still connecting")
 		require.Equal(t, 2*time.Second, time.Since(begin))
 	})
@@ -139,12 +139,12 @@ func TestAcquireErrorDistinguishesAPendingDialFromAnEarlierFailedDial(t *testing
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
 		c := newCluster(t, network, kafkatest.Addrs(stub), func(cfg *Config) { cfg.AcquireTimeout = 300 * time.Millisecond })
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, NotKafka, "HTTP")
 
 		time.Sleep(time.Minute)
 		stub.On(apiVersions, kafkatest.After(400*time.Millisecond, kafkatest.Default))
-		_, err = c.Acquire(t.Context(), 0)
+		_, err = c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable, "still connecting", "the previous attempt failed", "HTTP")
 		time.Sleep(200 * time.Millisecond)
 		acquire(t, c).Release()
@@ -159,7 +159,7 @@ func TestPoolReportsThatWebServersAreNotKafkaBrokers(t *testing.T) {
 			web.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
 			addrs = append(addrs, addr)
 		}
-		_, err := newCluster(t, network, addrs).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, addrs).Acquire(t.Context(), Want{})
 		requireKind(t, err, NotKafka, addrs...)
 	})
 }
@@ -221,7 +221,7 @@ func TestWaitingAcquireCallsGetAConnectionInOrderOfArrival(t *testing.T) {
 		order := make(chan int, 100)
 		for i := range 100 {
 			go func() {
-				l, err := c.Acquire(t.Context(), 0)
+				l, err := c.Acquire(t.Context(), Want{})
 				if err != nil {
 					t.Error(err)
 					return
@@ -251,12 +251,12 @@ func TestAcquireFailsIfTheQueueIsFullOrTheTimeoutExpires(t *testing.T) {
 		var waiters sync.WaitGroup
 		for range 2 {
 			waiters.Go(func() {
-				_, err := c.Acquire(t.Context(), 0)
+				_, err := c.Acquire(t.Context(), Want{})
 				requireKind(t, err, Exhausted, "no connection became free within 2s", "1 connections in use, 0 idle, 0 being opened")
 			})
 		}
 		synctest.Wait()
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Exhausted, "too many requests are waiting", "2 callers waiting")
 		require.Zero(t, time.Since(begin), "a caller is rejected at once if the queue is full")
 
@@ -277,7 +277,7 @@ func TestAcquireStopsWaitingWhenItsContextEnds(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		left := make(chan error)
 		go func() {
-			_, err := c.Acquire(ctx, 0)
+			_, err := c.Acquire(ctx, Want{})
 			left <- err
 		}()
 		synctest.Wait()
@@ -289,13 +289,13 @@ func TestAcquireStopsWaitingWhenItsContextEnds(t *testing.T) {
 
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err = c.Acquire(ctx, 0)
+		_, err = c.Acquire(ctx, Want{})
 		requireKind(t, err, Timeout, "the caller's deadline")
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 
 		lease.Release()
 		acquire(t, c).Release()
-		_, err = c.Acquire(ctx, 0)
+		_, err = c.Acquire(ctx, Want{})
 		require.ErrorIs(t, err, context.DeadlineExceeded, "an expired context gets no connection, even if one is idle")
 	})
 }
@@ -308,7 +308,7 @@ func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		_, err := c.Acquire(ctx, 0)
+		_, err := c.Acquire(ctx, Want{})
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		acquire(t, c).Release()
 		require.Equal(t, 1, stub.Accepted())
@@ -342,7 +342,7 @@ func TestAcquirePicksOnlyBrokersThatSupportTheRequiredAPIVersion(t *testing.T) {
 		c.Start()
 		synctest.Wait()
 		for range 10 {
-			lease, err := c.Acquire(t.Context(), 6)
+			lease, err := c.Acquire(t.Context(), Want{FindCoordinator: 6})
 			require.NoError(t, err)
 			require.Equal(t, stubs[2].Addr(), lease.Addr())
 			require.EqualValues(t, 3, lease.Node())
@@ -350,7 +350,7 @@ func TestAcquirePicksOnlyBrokersThatSupportTheRequiredAPIVersion(t *testing.T) {
 		}
 		got := map[string]bool{}
 		for range 20 {
-			lease, err := c.Acquire(t.Context(), 4)
+			lease, err := c.Acquire(t.Context(), Want{FindCoordinator: 4})
 			require.NoError(t, err)
 			got[lease.Addr()] = true
 			lease.Release()
@@ -361,14 +361,14 @@ func TestAcquirePicksOnlyBrokersThatSupportTheRequiredAPIVersion(t *testing.T) {
 		// Unreachable instead of Unsupported.
 		stubs[2].Down()
 		time.Sleep(time.Second)
-		_, err := c.Acquire(t.Context(), 6)
+		_, err := c.Acquire(t.Context(), Want{FindCoordinator: 6})
 		requireKind(t, err, Unreachable, stubs[2].Addr())
 
 		// The broker comes back with an older Kafka version, so now no broker supports v6.
 		stubs[2].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
 		stubs[2].Up()
 		time.Sleep(5 * time.Second)
-		_, err = c.Acquire(t.Context(), 6)
+		_, err = c.Acquire(t.Context(), Want{FindCoordinator: 6})
 		e := requireKind(t, err, Unsupported, "v6 or later", "v4", stubs[1].Addr())
 		require.Equal(t, kafkawire.VersionRange{Min: 0, Max: 4}, e.Have)
 		require.Equal(t, kafkawire.VersionRange{Min: 6, Max: 6}, e.Want)
@@ -382,7 +382,7 @@ func TestAcquireDialsBrokersUntilOneSupportsTheRequiredAPIVersion(t *testing.T) 
 		stubs[2].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
 		for range 10 {
 			c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
-			lease, err := c.Acquire(t.Context(), 6)
+			lease, err := c.Acquire(t.Context(), Want{FindCoordinator: 6})
 			require.NoError(t, err)
 			require.Equal(t, stubs[2].Addr(), lease.Addr())
 			lease.Release()
@@ -398,11 +398,11 @@ func TestWaitingForABusyBrokerDoesNotBlockRequestsToOtherBrokers(t *testing.T) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery, oneConnection)
-		held, err := c.Acquire(t.Context(), 6)
+		held, err := c.Acquire(t.Context(), Want{FindCoordinator: 6})
 		require.NoError(t, err)
 		second := make(chan error, 1)
 		go func() {
-			l, err := c.Acquire(t.Context(), 6)
+			l, err := c.Acquire(t.Context(), Want{FindCoordinator: 6})
 			if err == nil {
 				l.Release()
 			}
@@ -560,7 +560,7 @@ func TestLookupsWorkOnEachBrokerOfTheFranzGoFakeCluster(t *testing.T) {
 	for node, addr := range fake.ListenAddrs() {
 		want := int32(node)
 		for i := range 10 {
-			lease, err := c.AcquireFor(t.Context(), Want{Node: &want}) // without Want.Node, the pool may skip a slower broker
+			lease, err := c.Acquire(t.Context(), Want{Node: &want}) // without Want.Node, the pool may skip a slower broker
 			require.NoError(t, err)
 			require.Equal(t, addr, lease.Addr())
 			row, err := lookup(t.Context(), lease, fmt.Sprint("group-", i))
@@ -743,7 +743,7 @@ func TestPanicInDialIsReturnedAsAnError(t *testing.T) {
 	c := newCluster(t, nil, []string{"broker:9092"}, func(cfg *Config) {
 		cfg.Dial = func(context.Context, string, string) (net.Conn, error) { panic("at the disco") }
 	})
-	_, err := c.Acquire(t.Context(), 0)
+	_, err := c.Acquire(t.Context(), Want{})
 	requireKind(t, err, Unreachable, "broker:9092", "panic: at the disco")
 }
 
@@ -766,14 +766,14 @@ func TestCloseRejectsQueuedCallersButWaitsForBorrowedConnections(t *testing.T) {
 		lease := acquire(t, c)
 		waiting := make(chan error)
 		go func() {
-			_, err := c.Acquire(t.Context(), 0)
+			_, err := c.Acquire(t.Context(), Want{})
 			waiting <- err
 		}()
 		synctest.Wait()
 		closed := make(chan error)
 		go func() { closed <- c.Close(t.Context()) }()
 		requireKind(t, <-waiting, Closed)
-		_, err := c.Acquire(t.Context(), 0)
+		_, err := c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Closed)
 
 		_, err = lookup(t.Context(), lease, "group")
@@ -849,7 +849,7 @@ func TestCloseCancelsDialsInProgress(t *testing.T) {
 
 				waiting := make(chan error)
 				go func() {
-					_, err := c.Acquire(t.Context(), 0)
+					_, err := c.Acquire(t.Context(), Want{})
 					waiting <- err
 				}()
 				synctest.Wait()

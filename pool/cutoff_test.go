@@ -68,7 +68,7 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 		time.Sleep(noticeWithin)
 		for range 20 {
 			require.Equal(t, []string{alias}, c.CutOff())
-			lease, err := c.AcquireFor(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
+			lease, err := c.Acquire(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
 			require.NoError(t, err)
 			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even a broker in Want.Avoid is better than a cut-off broker")
 			lease.Release()
@@ -143,7 +143,7 @@ func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
 	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, target *atomic.Pointer[kafkatest.Stub]) {
 		old := stubs[2]
 		replacement := stubs[3]
-		held, err := c.AcquireFor(t.Context(), Want{Addr: old.Addr()})
+		held, err := c.Acquire(t.Context(), Want{Addr: old.Addr()})
 		require.NoError(t, err)
 
 		replacement.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), old.Broker())

@@ -27,7 +27,7 @@ func ExampleCluster() {
 
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	lease, err := cluster.AcquireFor(ctx, pool.Want{}) // any broker
+	lease, err := cluster.Acquire(ctx, pool.Want{}) // any broker
 	if err != nil {
 		log.Panic(err)
 	}

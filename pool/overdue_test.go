@@ -55,7 +55,7 @@ func (o *outage) hold(stub *kafkatest.Stub, resp kafkawire.Response) {
 func (o *outage) send(ctx context.Context, broker int, req kafkawire.Request, resp kafkawire.Response) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 2*time.Second)
 	defer cancel()
-	lease, err := o.AcquireFor(ctx, Want{Addr: o.stubs[broker].Addr()})
+	lease, err := o.Acquire(ctx, Want{Addr: o.stubs[broker].Addr()})
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func TestFullPoolReclaimsConnectionsFromStuckRequests(t *testing.T) {
 			synctest.Wait()
 		}
 		for _, broker := range []int{1, 0} {
-			lease, err := o.AcquireFor(t.Context(), Want{Addr: o.stubs[broker].Addr()})
+			lease, err := o.Acquire(t.Context(), Want{Addr: o.stubs[broker].Addr()})
 			require.NoError(t, err)
 			lease.Release()
 			requireKind(t, <-recalled, Exhausted)

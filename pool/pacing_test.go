@@ -66,7 +66,7 @@ func holdOneEach(ctx context.Context, t *testing.T, c *Cluster, stubs []*kafkate
 	all := new(sync.WaitGroup)
 	for _, stub := range stubs {
 		all.Go(func() {
-			lease, err := c.AcquireFor(ctx, Want{Node: new(stub.Broker().NodeID)})
+			lease, err := c.Acquire(ctx, Want{Node: new(stub.Broker().NodeID)})
 			if assert.NoError(t, err) {
 				t.Cleanup(lease.Release)
 			}

@@ -91,23 +91,6 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	return grant{}, w
 }
 
-// tryTake takes an idle connection without waiting. It returns false if the pool is closed, or if no suitable connection
-// is idle (see [Cluster.nextIdle]).
-func (c *Cluster) tryTake(want Want) (grant, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed || c.idle == 0 {
-		return grant{}, false
-	}
-	now := c.clock.now()
-	b := c.nextIdle(&want, now)
-	if b == nil {
-		return grant{}, false
-	}
-	g := c.takeFrom(b, &want, now)
-	return g, g.err == nil
-}
-
 // wait blocks until the waiter gets a connection or an error. A connection that arrives just as the wait times out is
 // still accepted.
 func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {

@@ -145,7 +145,7 @@ func TestSASLErrorsExplainTheFailureWithoutRevealingTheSecret(t *testing.T) {
 				var log bytes.Buffer
 				c := newCluster(t, network, kafkatest.Addrs(stub), test.client, logsTo(&log))
 
-				_, err := c.Acquire(t.Context(), 0)
+				_, err := c.Acquire(t.Context(), Want{})
 				requireKind(t, err, SASLFailed, append(test.says, stub.Addr())...)
 
 				require.NoError(t, c.Close(t.Context()))
@@ -241,7 +241,7 @@ func TestErrorForADisconnectDuringSASLSaysTheCredentialsAreProbablyWrong(t *test
 			r.Reply(&kafkawire.SaslHandshakeResponse{Mechanisms: []string{"PLAIN"}})
 		})
 		stub.On(kafkawire.APIKeySaslAuthenticate, kafkatest.Hangup)
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable, "the broker closed the connection", "credentials are probably wrong", "kafka.sasl.*")
 	})
 }
@@ -250,10 +250,10 @@ func TestErrorForADisconnectDuringSASLSaysTheCredentialsAreProbablyWrong(t *test
 func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), Want{})
 		requireKind(t, err, SASLFailed, "does not use SASL", "unset kafka.sasl.mechanism")
 		stub.RemoveAPI(kafkawire.APIKeySaslHandshake)
-		_, err = newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
+		_, err = newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), Want{})
 		requireKind(t, err, SASLFailed, "doesn't support SaslHandshake")
 	})
 }
@@ -263,7 +263,7 @@ func TestPoolWithSASLDoesNotFallBackToMetadataIfApiVersionsFails(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Hangup)
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), Want{})
 		requireKind(t, err, Unreachable)
 		require.Equal(t, 2, stub.Accepted())
 		require.Zero(t, stub.Count(metadata))
@@ -292,7 +292,7 @@ func TestRejectedCredentialsAreRetriedWithBackoff(t *testing.T) {
 		end := time.Now().Add(10 * time.Minute)
 		for time.Now().Before(end) {
 			begin := time.Now()
-			_, err := c.Acquire(t.Context(), 0)
+			_, err := c.Acquire(t.Context(), Want{})
 			requireKind(t, err, SASLFailed)
 			require.LessOrEqual(t, time.Since(begin), time.Second)
 			time.Sleep(100 * time.Millisecond)
@@ -320,7 +320,7 @@ func TestLoginAttemptsDoNotOverlapIfTheBrokerIsSlowToRejectAWrongPassword(t *tes
 
 				c.Start()
 				for range 60 {
-					go func() { _, _ = c.Acquire(t.Context(), 0) }()
+					go func() { _, _ = c.Acquire(t.Context(), Want{}) }()
 					time.Sleep(time.Second)
 				}
 

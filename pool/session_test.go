@@ -41,7 +41,7 @@ func TestSASLSessionsAreRenewedUnderLoad(t *testing.T) {
 				for range callers {
 					all.Go(func() {
 						for time.Now().Before(end) {
-							lease, err := c.Acquire(t.Context(), 0)
+							lease, err := c.Acquire(t.Context(), Want{})
 							if err != nil {
 								t.Error(err)
 								return
@@ -223,7 +223,7 @@ func TestPoolClosesWithoutErrorDuringSASLReauthentication(t *testing.T) {
 		require.NoError(t, err)
 		sasl.Change(func(s *kafkatest.SASL) { s.Takes = time.Hour })
 		time.Sleep(9900 * time.Millisecond)
-		go func() { _, _ = c.Acquire(t.Context(), 0) }()
+		go func() { _, _ = c.Acquire(t.Context(), Want{}) }()
 		time.Sleep(10 * time.Millisecond) // Acquire checks the idle connection for 1 ms before it re-authenticates
 		require.Len(t, sasl.Began(), 2)
 		require.NoError(t, c.Close(t.Context()))

@@ -183,7 +183,7 @@ func TestPoolUsesAnAliasOnlyAsASecondChoiceIfOneAdvertisedAddressWorks(t *testin
 		time.Sleep(time.Minute)
 		require.Equal(t, map[string]bool{advertised: true}, k.choices(t))
 
-		retry, err := k.AcquireFor(t.Context(), Want{Avoid: []string{advertised}})
+		retry, err := k.Acquire(t.Context(), Want{Avoid: []string{advertised}})
 		require.NoError(t, err)
 		require.NotEqual(t, advertised, retry.Addr())
 		retry.Release()

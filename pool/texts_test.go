@@ -35,7 +35,7 @@ func TestServerTextInSCRAMAndTLSErrorsIsTruncatedAndEscaped(t *testing.T) {
 					return said
 				}})
 				c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("SCRAM-SHA-256"))
-				_, err := c.Acquire(t.Context(), 0)
+				_, err := c.Acquire(t.Context(), Want{})
 				requireKind(t, err, SASLFailed, "the broker's SCRAM message is invalid")
 				requireShortAndPrintable(t, err.Error())
 				requireShortAndPrintable(t, c.Brokers()[0].LastError.Message)
@@ -55,7 +55,7 @@ func TestServerTextInSCRAMAndTLSErrorsIsTruncatedAndEscaped(t *testing.T) {
 				cfg.TLS = func() *tls.Config { return &tls.Config{RootCAs: authority.Pool()} }
 			})
 
-			_, err := c.Acquire(t.Context(), 0)
+			_, err := c.Acquire(t.Context(), Want{})
 			requireKind(t, err, TLSFailed, "certificate")
 			requireShortAndPrintable(t, err.Error())
 		})

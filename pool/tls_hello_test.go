@@ -48,7 +48,7 @@ func TestUnansweredTLSHandshakeNamesAFirewallOnlyIfTheHelloIsLarge(t *testing.T)
 				}()
 				acquire := func(addr string, timeout time.Duration) error {
 					c := newCluster(t, network, []string{addr}, withTLS(test.config), func(cfg *Config) { cfg.AcquireTimeout = timeout })
-					_, err := c.Acquire(t.Context(), 0)
+					_, err := c.Acquire(t.Context(), Want{})
 					return err
 				}
 

@@ -71,7 +71,7 @@ func TestFailedTLSHandshakesReportTheirCause(t *testing.T) {
 				cfg.TLS = func() *tls.Config { return test.client }
 			})
 
-			_, err := c.Acquire(t.Context(), 0)
+			_, err := c.Acquire(t.Context(), Want{})
 			requireKind(t, err, test.kind, test.says...)
 		})
 	}
@@ -81,10 +81,10 @@ func TestFailedTLSHandshakesReportTheirCause(t *testing.T) {
 // large, so it closes the connection.
 func TestTLSHandshakeWithAPlaintextListenerFailsWithAdviceToCheckThePort(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)
+	_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), Want{})
 	requireKind(t, err, TLSFailed, "a plaintext listener", "kafka.brokers has the port of a TLS listener")
 	stub.OnConnect(func(c *kafkatest.Conn) { c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")) })
-	_, err = newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)
+	_, err = newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), Want{})
 	requireKind(t, err, TLSFailed, "does not speak TLS", "; check the host and the port in kafka.brokers")
 }
 
@@ -102,7 +102,7 @@ func TestUnansweredTLSHandshakeFailsAtTheDialTimeout(t *testing.T) {
 		}()
 		c := newCluster(t, network, []string{"mute:9092"}, withTLS(&tls.Config{}), func(cfg *Config) { cfg.AcquireTimeout = time.Minute })
 		begin := time.Now()
-		_, err = c.Acquire(t.Context(), 0)
+		_, err = c.Acquire(t.Context(), Want{})
 		requireKind(t, err, Timeout, "does not respond to the TLS handshake within 5s", "a plaintext listener")
 		require.Equal(t, 5*time.Second, time.Since(begin))
 	})
@@ -118,7 +118,7 @@ func TestTLSConfigIsReloadedForEachNewConnection(t *testing.T) {
 	var current atomic.Pointer[tls.Config]
 	current.Store(&tls.Config{RootCAs: authority.Pool()})
 	c := newCluster(t, nil, kafkatest.Addrs(stub), func(cfg *Config) { cfg.TLS = current.Load })
-	_, err := c.Acquire(t.Context(), 0)
+	_, err := c.Acquire(t.Context(), Want{})
 	requireKind(t, err, TLSFailed)
 	current.Store(&tls.Config{RootCAs: authority.Pool(), Certificates: []tls.Certificate{authority.Issue("coordsvc").Pair(t)}})
 	require.Eventually(t, func() bool {

@@ -18,7 +18,7 @@ import (
 // so first.
 func acquireNode(t testing.TB, c *Cluster, node int32) *Lease {
 	t.Helper()
-	lease, err := c.AcquireFor(t.Context(), Want{Node: &node})
+	lease, err := c.Acquire(t.Context(), Want{Node: &node})
 	require.NoError(t, err)
 	require.Equal(t, node, lease.Node())
 	t.Cleanup(func() {
@@ -44,7 +44,7 @@ func TestPoolReturnsAConnectionToTheBrokerRequestedByNodeIDOrAddress(t *testing.
 					lease := acquireNode(t, c, s.Broker().NodeID)
 					require.Equal(t, s.Addr(), lease.Addr())
 					lease.Release()
-					lease, err := c.AcquireFor(t.Context(), Want{Addr: s.Addr()})
+					lease, err := c.Acquire(t.Context(), Want{Addr: s.Addr()})
 					require.NoError(t, err)
 					require.Equal(t, s.Addr(), lease.Addr())
 					lease.Release()
@@ -68,7 +68,7 @@ func TestWaitingForASpecificBrokerDoesNotBlockCallersThatAcceptAnyBroker(t *test
 		got := make(chan *Lease)
 		go func() {
 			node := int32(2)
-			lease, err := c.AcquireFor(t.Context(), Want{Node: &node})
+			lease, err := c.Acquire(t.Context(), Want{Node: &node})
 			require.NoError(t, err)
 			got <- lease
 		}()
@@ -81,21 +81,6 @@ func TestWaitingForASpecificBrokerDoesNotBlockCallersThatAcceptAnyBroker(t *test
 	})
 }
 
-func TestTryAcquireReturnsNilIfNoConnectionIsIdle(t *testing.T) {
-	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
-		require.Nil(t, c.TryAcquire(0), "no connection yet")
-		held := acquire(t, c)
-		require.Nil(t, c.TryAcquire(0), "the only connection is in use")
-		held.Release()
-		lease := c.TryAcquire(0)
-		require.NotNil(t, lease)
-		require.Equal(t, stub.Addr(), lease.Addr())
-		lease.Release()
-	})
-}
-
 func TestErrorSaysWhyARequestedBrokerIsUnavailable(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -104,16 +89,16 @@ func TestErrorSaysWhyARequestedBrokerIsUnavailable(t *testing.T) {
 		synctest.Wait()
 		two, seven := int32(2), int32(7)
 
-		_, err := c.AcquireFor(t.Context(), Want{Node: &seven})
+		_, err := c.Acquire(t.Context(), Want{Node: &seven})
 		requireKind(t, err, Unreachable, "unknown broker: broker 7: the cluster does not list it")
 		require.ErrorIs(t, err, ErrUnknownBroker)
-		_, err = c.AcquireFor(t.Context(), Want{Addr: "elsewhere:9092"})
+		_, err = c.Acquire(t.Context(), Want{Addr: "elsewhere:9092"})
 		requireKind(t, err, Unreachable, "broker elsewhere:9092")
 		require.ErrorIs(t, err, ErrUnknownBroker)
 
 		stubs[1].Down()
 		time.Sleep(time.Second)
-		_, err = c.AcquireFor(t.Context(), Want{Node: &two})
+		_, err = c.Acquire(t.Context(), Want{Node: &two})
 		requireKind(t, err, Unreachable, "broker 2 is not reachable: "+stubs[1].Addr())
 		require.NotErrorIs(t, err, ErrUnknownBroker)
 
@@ -122,12 +107,12 @@ func TestErrorSaysWhyARequestedBrokerIsUnavailable(t *testing.T) {
 		stubs[2].SetBrokers(stubs[0].Broker(), stubs[2].Broker())
 		time.Sleep(10 * time.Second)
 		require.Len(t, c.Brokers(), 2)
-		_, err = c.AcquireFor(t.Context(), Want{Node: &two})
+		_, err = c.Acquire(t.Context(), Want{Node: &two})
 		requireKind(t, err, Unreachable, stubs[1].Addr(), "broker 2 is down; the cluster has not listed it since")
 		require.ErrorIs(t, err, ErrDropped)
 		require.NotErrorIs(t, err, ErrUnknownBroker)
 
-		// When the broker is back, AcquireFor finds it at once, without waiting for the next Metadata refresh.
+		// When the broker is back, Acquire finds it at once, without waiting for the next Metadata refresh.
 		stubs[1].Up()
 		for _, s := range stubs {
 			s.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
@@ -142,7 +127,7 @@ func TestPoolUsesOnlyBootstrapBrokersIfDiscoveryIsOff(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0], stubs[1]), withoutDiscovery)
 		acquireNode(t, c, 2)
 		three := int32(3)
-		_, err := c.AcquireFor(t.Context(), Want{Node: &three})
+		_, err := c.Acquire(t.Context(), Want{Node: &three})
 		require.ErrorIs(t, err, ErrUnknownBroker)
 		require.ErrorContains(t, err, "broker discovery is off")
 		require.Len(t, c.Brokers(), 2)
@@ -232,7 +217,7 @@ func TestRetryGoesToAnUntriedBrokerEvenIfAllBrokersAreSlow(t *testing.T) {
 					}
 					time.Sleep(lateAfter + 10*time.Millisecond)
 
-					lease, err := c.AcquireFor(t.Context(), Want{Avoid: []string{stubs[tried].Addr()}})
+					lease, err := c.Acquire(t.Context(), Want{Avoid: []string{stubs[tried].Addr()}})
 					require.NoError(t, err)
 					defer lease.Release()
 					require.Equal(t, stubs[1-tried].Addr(), lease.Addr())

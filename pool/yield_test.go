@@ -29,14 +29,14 @@ func TestLookupsGetAConnectionBeforeLowPriorityRequests(t *testing.T) {
 				ctx = Yielding(ctx, nil)
 			}
 			all.Go(func() {
-				if lease, err := c.Acquire(ctx, 0); assert.NoError(t, err) {
+				if lease, err := c.Acquire(ctx, Want{}); assert.NoError(t, err) {
 					order = append(order, name)
 					lease.Release()
 				}
 			})
 			synctest.Wait()
 		}
-		_, err := c.Acquire(Yielding(t.Context(), nil), 0)
+		_, err := c.Acquire(Yielding(t.Context(), nil), Want{})
 		require.ErrorIs(t, err, ErrTooManyWait)
 
 		held.Release()
@@ -52,14 +52,14 @@ func TestLowPriorityCallerWaitsForAConnectionUntilItsDeadline(t *testing.T) {
 		ctx, cancel := context.WithTimeout(Yielding(t.Context(), nil), 9*time.Second)
 		defer cancel()
 		began := time.Now()
-		first, err := c.Acquire(ctx, 0)
+		first, err := c.Acquire(ctx, Want{})
 		require.NoError(t, err)
 		time.AfterFunc(5*time.Second, first.Release)
-		second, err := c.Acquire(ctx, 0)
+		second, err := c.Acquire(ctx, Want{})
 		require.NoError(t, err)
 		defer second.Release()
 		require.Equal(t, 5*time.Second, time.Since(began))
-		_, err = c.Acquire(ctx, 0)
+		_, err = c.Acquire(ctx, Want{})
 		requireKind(t, err, Exhausted)
 		require.Equal(t, 9*time.Second, time.Since(began))
 	})
@@ -69,7 +69,7 @@ func TestLookupPreemptsALowPriorityCallerThatHoldsTheOnlyConnection(t *testing.T
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
-		lease, err := c.Acquire(Yielding(t.Context(), nil), 0)
+		lease, err := c.Acquire(Yielding(t.Context(), nil), Want{})
 		require.NoError(t, err)
 		stub.On(kafkawire.APIKeyMetadata, kafkatest.Silent)
 		recalled := make(chan error)

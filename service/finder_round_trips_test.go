@@ -58,7 +58,7 @@ func newOldKafka(t *testing.T, brokers int, roundTrip time.Duration, changes ...
 
 	time.Sleep(2 * time.Second) // until the pool has discovered and checked the brokers
 	for range cluster.Connections() {
-		lease, err := cluster.Acquire(t.Context(), 0)
+		lease, err := cluster.Acquire(t.Context(), pool.Want{})
 		require.NoError(t, err)
 
 		defer lease.Release() // not earlier, or the pool would lend the same connection again

@@ -22,7 +22,7 @@ func (f *Finder) checkMadeUpKeys(t kafkawire.KeyType, topic []partitions.Partiti
 	s, keys := newMadeUpSample(t, topic)
 	ctx, cancel := context.WithTimeout(f.batchCtx, f.cfg.RequestTimeout)
 	defer cancel()
-	lease, err := f.cluster.AcquireFor(ctx, pool.Want{Addr: addr})
+	lease, err := f.cluster.Acquire(ctx, pool.Want{Addr: addr})
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*
 	time.Sleep(time.Second)
 	for _, addr := range l.addrs {
 		for range connections {
-			lease, err := s.cluster.AcquireFor(t.Context(), pool.Want{Addr: addr})
+			lease, err := s.cluster.Acquire(t.Context(), pool.Want{Addr: addr})
 			require.NoError(t, err)
 			defer lease.Release()
 		}

@@ -45,7 +45,7 @@ func TestClusterIsNotReportedHealthyIfABrokerHasJustStoppedResponding(t *testing
 				askEverything(t, s, 15*time.Second).requireHealthy(t)
 
 				node := int32(2)
-				lease, err := s.cluster.AcquireFor(t.Context(), pool.Want{Node: &node})
+				lease, err := s.cluster.Acquire(t.Context(), pool.Want{Node: &node})
 				require.NoError(t, err)
 				answered := make(chan error, 1)
 				go func() {

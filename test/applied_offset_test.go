@@ -23,7 +23,7 @@ func appliedOffsetAdvances(t *testing.T, kafka *kafkatest.Cluster) {
 	require.NoError(t, err)
 	cluster.Start()
 	defer func() { require.NoError(t, cluster.Close(t.Context())) }()
-	lease, err := cluster.Acquire(ctx, 1)
+	lease, err := cluster.Acquire(ctx, pool.Want{FindCoordinator: 1})
 	require.NoError(t, err)
 	defer lease.Release()
 

@@ -98,7 +98,7 @@ func findInOneCall(ctx context.Context, t *testing.T, finder *service.Finder, ke
 // oneByOne looks up each key with a separate FindCoordinator request, and returns the coordinator's id for each key.
 func oneByOne(ctx context.Context, t *testing.T, cluster *pool.Cluster, keyType kafkawire.KeyType, keys []string) map[string]int32 {
 	t.Helper()
-	lease, err := cluster.Acquire(ctx, 1)
+	lease, err := cluster.Acquire(ctx, pool.Want{FindCoordinator: 1})
 	require.NoError(t, err)
 	defer lease.Release()
 	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))

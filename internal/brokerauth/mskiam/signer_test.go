@@ -62,7 +62,7 @@ func TestRegionIsParsedFromMSKHostNames(t *testing.T) {
 func connect(t *testing.T, network *kafkatest.Network, addr string, settings config.KafkaAWS) error {
 	t.Helper()
 	c := newCluster(t, network, addr, settings)
-	lease, err := c.Acquire(t.Context(), 0)
+	lease, err := c.Acquire(t.Context(), pool.Want{})
 	if err == nil {
 		lease.Release()
 	}

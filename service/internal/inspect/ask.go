@@ -49,7 +49,7 @@ func orZero[T any](value T, err error) T {
 
 // askAt sends a request to a broker that matches the [pool.Want].
 func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, ask request[T]) (value T, err error) {
-	lease, err := cluster.AcquireFor(ctx, want)
+	lease, err := cluster.Acquire(ctx, want)
 	if err != nil {
 		return value, err
 	}
@@ -139,7 +139,7 @@ func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int3
 func askInTurn[T any](ctx context.Context, cluster *pool.Cluster, brokers *attempts, ask request[T]) (value T, err error) {
 	for attempt := 1; ; attempt++ {
 		var lease *pool.Lease
-		lease, err = cluster.AcquireFor(ctx, brokers.next())
+		lease, err = cluster.Acquire(ctx, brokers.next())
 		if err != nil && len(brokers.sources) < 2 { // the pool has tried every allowed broker, so a retry won't help
 			return value, err
 		}

@@ -91,7 +91,7 @@ func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, key
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
 
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{})
+	lease, err := i.cluster.Acquire(ctx, pool.Want{})
 	if err != nil {
 		return !i.cluster.WaitsForZooKeeper(), err
 	}

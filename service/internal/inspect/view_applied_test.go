@@ -33,7 +33,7 @@ func TestGracePeriodForAnOffsetCoversOnlyTheWaitForAConnection(t *testing.T) {
 				ctx := pool.Yielding(t.Context(), nil)
 				node := int32(1)
 				if c.needsDial {
-					lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+					lease, err := i.cluster.Acquire(ctx, pool.Want{Node: &node})
 					require.NoError(t, err)
 					defer lease.Release()
 				}
