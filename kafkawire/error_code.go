@@ -16,7 +16,6 @@ const (
 	ErrLeaderNotAvailable                 ErrorCode = 5
 	ErrNotLeaderOrFollower                ErrorCode = 6
 	ErrRequestTimedOut                    ErrorCode = 7
-	ErrBrokerNotAvailable                 ErrorCode = 8
 	ErrCoordinatorLoadInProgress          ErrorCode = 14
 	ErrCoordinatorNotAvailable            ErrorCode = 15
 	ErrNotCoordinator                     ErrorCode = 16
@@ -35,7 +34,6 @@ const (
 	ErrGroupIDNotFound                    ErrorCode = 69
 	ErrListenerNotFound                   ErrorCode = 72
 	ErrTransactionalIDNotFound            ErrorCode = 105
-	ErrTransactionAbortable               ErrorCode = 120
 	ErrRebootstrapRequired                ErrorCode = 129
 )
 
@@ -46,12 +44,6 @@ func (c ErrorCode) entry() (row errorCode, ok bool) {
 		return errorCode{}, false
 	}
 	return errorCodes[i], true
-}
-
-// Known reports whether Kafka 4.4 defines the code.
-func (c ErrorCode) Known() bool {
-	_, ok := c.entry()
-	return ok
 }
 
 // Name returns Kafka's name for the code, such as "COORDINATOR_NOT_AVAILABLE", or "NONE" for 0. For an unknown code, it

@@ -43,11 +43,11 @@ func TestErrorCodesMatchFranzGoExceptForKnownDifferences(t *testing.T) {
 		case known == nil:
 			require.Equal(t, ErrNone, code)
 		case known == kerr.UnknownServerError && code != ErrUnknownServerError:
-			require.False(t, code.Known(), code)
+			require.False(t, isKnown(code), code)
 		default:
 			got := row{code.Name(), code.Retriable()}
 			theirs := row{known.Message, known.Retriable}
-			require.True(t, code.Known(), code)
+			require.True(t, isKnown(code), code)
 			if want, ok := differs[code]; ok {
 				require.Equal(t, want, theirs, code)
 				require.NotEqual(t, theirs, got, code)
@@ -58,12 +58,17 @@ func TestErrorCodesMatchFranzGoExceptForKnownDifferences(t *testing.T) {
 	}
 }
 
+func isKnown(code ErrorCode) bool {
+	_, ok := code.entry()
+	return ok
+}
+
 func TestErrorCodeConstantsHaveTheRightNames(t *testing.T) {
 	for code, name := range map[ErrorCode]string{
 		ErrUnknownServerError: "UNKNOWN_SERVER_ERROR", ErrNone: "NONE",
 		ErrUnknownTopicOrPartition: "UNKNOWN_TOPIC_OR_PARTITION", ErrLeaderNotAvailable: "LEADER_NOT_AVAILABLE",
-		ErrBrokerNotAvailable: "BROKER_NOT_AVAILABLE", ErrCoordinatorLoadInProgress: "COORDINATOR_LOAD_IN_PROGRESS",
-		ErrCoordinatorNotAvailable: "COORDINATOR_NOT_AVAILABLE", ErrNotCoordinator: "NOT_COORDINATOR",
+		ErrCoordinatorLoadInProgress: "COORDINATOR_LOAD_IN_PROGRESS",
+		ErrCoordinatorNotAvailable:   "COORDINATOR_NOT_AVAILABLE", ErrNotCoordinator: "NOT_COORDINATOR",
 		ErrInvalidGroupID: "INVALID_GROUP_ID", ErrTopicAuthorizationFailed: "TOPIC_AUTHORIZATION_FAILED",
 		ErrGroupAuthorizationFailed: "GROUP_AUTHORIZATION_FAILED", ErrClusterAuthorizationFailed: "CLUSTER_AUTHORIZATION_FAILED",
 		ErrUnsupportedSaslMechanism: "UNSUPPORTED_SASL_MECHANISM", ErrIllegalSaslState: "ILLEGAL_SASL_STATE",
@@ -71,8 +76,8 @@ func TestErrorCodeConstantsHaveTheRightNames(t *testing.T) {
 		ErrTransactionalIDAuthorizationFailed: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 		ErrSaslAuthenticationFailed:           "SASL_AUTHENTICATION_FAILED", ErrListenerNotFound: "LISTENER_NOT_FOUND",
 		ErrNotLeaderOrFollower: "NOT_LEADER_OR_FOLLOWER", ErrRequestTimedOut: "REQUEST_TIMED_OUT", ErrNotController: "NOT_CONTROLLER",
-		ErrGroupIDNotFound:      "GROUP_ID_NOT_FOUND",
-		ErrTransactionAbortable: "TRANSACTION_ABORTABLE", ErrRebootstrapRequired: "REBOOTSTRAP_REQUIRED",
+		ErrGroupIDNotFound:     "GROUP_ID_NOT_FOUND",
+		ErrRebootstrapRequired: "REBOOTSTRAP_REQUIRED",
 	} {
 		require.Equal(t, name, code.Name())
 	}
@@ -91,7 +96,7 @@ func TestEveryErrorCodeHasItsOwnDescription(t *testing.T) {
 
 func TestUnknownErrorCodeGetsAGenericNameAndIsNotRetriable(t *testing.T) {
 	for _, code := range []ErrorCode{-2, -32768, 137, 32767} {
-		require.False(t, code.Known())
+		require.False(t, isKnown(code))
 		require.False(t, code.Retriable())
 		require.Equal(t, fmt.Sprintf("KAFKA_%d", int16(code)), code.Name())
 		require.Contains(t, code.Meaning(), "newer Kafka")

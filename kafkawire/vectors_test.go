@@ -201,7 +201,7 @@ func checkCoordinators(t *testing.T, x exchange, answer *FindCoordinatorResponse
 	}
 	for i, row := range answer.Coordinators {
 		codes[row.ErrorCode]++
-		require.True(t, row.ErrorCode.Known())
+		require.True(t, isKnown(row.ErrorCode))
 		if x.responseVersion() >= FirstBatched {
 			require.Equal(t, x.Keys[i], row.Key)
 		}

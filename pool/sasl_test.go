@@ -18,6 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 const (
@@ -64,7 +65,7 @@ func validLogin(mechanism string) func(*Config) {
 }
 
 func TestEverySASLMechanismWorksOnOldAndNewKafkaVersions(t *testing.T) {
-	for _, mechanism := range Mechanisms() {
+	for _, mechanism := range kafkaconn.Mechanisms() {
 		for _, release := range []string{"4.4.0", "2.8.2", "2.3.1", "1.1.1", "0.10.2.2"} {
 			t.Run(mechanism+" "+release, func(t *testing.T) {
 				simulated(t, func(t *testing.T, network *kafkatest.Network) {
