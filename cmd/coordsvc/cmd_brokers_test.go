@@ -119,10 +119,9 @@ func TestBrokersCommandOmitsAdviceOnceABrokerHasRecovered(t *testing.T) {
 		since       time.Time
 		cause, want string
 	}{
-		"up again":           {up, failedAt.Add(time.Minute), "refused", "BROKER_UNREACHABLE: refused (2026-03-01 12:00:00)"},
-		"an error while up":  {up, failedAt.Add(-time.Minute), "refused", withAdvice},
-		"still down":         {down, failedAt.Add(time.Second), "refused", withAdvice},
-		"from an old server": {up, failedAt.Add(time.Minute), "", withAdvice},
+		"up again":          {up, failedAt.Add(time.Minute), "refused", "BROKER_UNREACHABLE: refused (2026-03-01 12:00:00)"},
+		"an error while up": {up, failedAt.Add(-time.Minute), "refused", withAdvice},
+		"still down":        {down, failedAt.Add(time.Second), "refused", withAdvice},
 	} {
 		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", Cause: c.cause, Time: timestamppb.New(failedAt)}
 		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(c.since), LastError: last}

@@ -6,28 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// summaryOf returns the summary in a response of OkToStop or IsWhole. Older versions of the service send no summary, so
-// summaryOf then builds one from the response's message, advice and reasons.
-func summaryOf(a gateAnswer) *coordsvcv1.Summary {
-	if s := a.GetSummary(); s != nil {
-		return s
-	}
-	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
-	for _, reason := range a.GetReasons() {
-		// The headline already covers the first reason, which is the worst, and any reason with the same verdict. Give each
-		// milder reason a line of its own.
-		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
-			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
-		}
-	}
-	return s
-}
-
 // summaryText formats the result of ok-to-stop or is-whole for the terminal. The text has a headline, a list of effects,
 // and the action to take. Notes that don't affect the result, such as warnings, come last.
 func summaryText(a gateAnswer) string {
 	var text strings.Builder
-	s := summaryOf(a)
+	s := a.GetSummary()
 	printf(&text, "%s\n", s.GetHeadline())
 	for _, effect := range s.GetEffects() {
 		printf(&text, "  - %s\n", effect)

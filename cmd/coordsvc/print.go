@@ -87,8 +87,7 @@ func displayKey(key string) string {
 func unsafeRune(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
 
 // printCommand prints a shell command for the user to copy. It prints nothing if the command contains unprintable
-// characters, because escaping them would change what the command does. Only older versions of the service send such
-// commands.
+// characters, because escaping them would change what the command does.
 func printCommand(w io.Writer, command string) {
 	if command != "" && !strings.ContainsFunc(command, unsafeRune) {
 		fmt.Fprintln(w, "\n    "+command)

@@ -183,8 +183,8 @@ func saslText(b *coordsvcv1.Broker) string {
 func brokerErrorText(b *coordsvcv1.Broker) string {
 	e := b.GetLastError()
 	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
-	hasRecovered := isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
-	if hasRecovered && e.GetCause() != "" { // an older service doesn't set Cause
+	hasRecovered := e != nil && isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
+	if hasRecovered {
 		return errorText(e, e.GetCause())
 	}
 	return lastErrorText(e)

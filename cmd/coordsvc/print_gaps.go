@@ -8,19 +8,6 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints what coordsvc could not check. That list is normally in gaps. Older versions of the service send it
-// only as plain text, so printNotSeen prints notSeen if the argument gaps is empty.
-func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
-	if len(gaps) > 0 {
-		printGaps(w, gaps)
-		return
-	}
-
-	for _, what := range notSeen {
-		printf(w, "could not check %s\n", what)
-	}
-}
-
 // printGaps prints the facts that coordsvc could not check, and then the commands that grant the missing permissions.
 func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	denied, rest := splitByACL(gaps)
@@ -77,11 +64,6 @@ func printGrants(w io.Writer, gaps []*coordsvcv1.Gap, printed once) {
 // printGapsBesidesSummary prints what ok-to-stop or is-whole could not check, but skips what the summary at the top of the
 // output has already said. It also prints the commands that grant the missing ACLs.
 func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
-	if len(a.GetGaps()) == 0 {
-		printNotSeen(w, a.GetNotSeen(), nil)
-		return
-	}
-
 	var said, others []*coordsvcv1.Gap
 	for _, gap := range a.GetGaps() {
 		isSame := func(other *coordsvcv1.Gap) bool { return gapText(other) == gapText(gap) }

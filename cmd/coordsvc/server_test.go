@@ -243,7 +243,7 @@ func TestOkToStopFailsIfTheServerVersionIsTooOld(t *testing.T) {
 
 func TestOkToStopAcceptsBrokerIDsAsFlags(t *testing.T) {
 	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s","topics":{}}`, r.URL.Query()["nodeIds"])
+		fmt.Fprintf(w, `{"verdict":"SAFE","summary":{"headline":"%s"}}`, r.URL.Query()["nodeIds"])
 	})
 	got := commandLine{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)
 	require.Contains(t, got.out, "[2 3 4]", got)
