@@ -220,27 +220,6 @@ func TestConfigCommandIgnoresSettingsThatOnlyClientCommandsUse(t *testing.T) {
 	require.Contains(t, coordsvc(t, append(args, testenv.File(t, "file", "cert-file: a"))...).err, "the service reads tls.cert-file")
 }
 
-func TestOkToStopFailsIfTheServerVersionIsTooOld(t *testing.T) {
-	const refusal = "is too old for this command: it does not check user topics or the controller quorum"
-	for _, c := range []struct {
-		response string
-		code     int
-		says     string
-	}{
-		{`{"verdict":"SAFE"}`, 2, refusal},
-		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check user topics or the controller quorum"},
-		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a current service, whose cluster has no user topics
-	} {
-		server := realSockets.serverRespondingWith(t, 200, c.response)
-		for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
-			got := commandLine{args: strings.Fields("ok-to-stop 2 --server=" + server + " " + flags)}.run(t)
-			require.Equal(t, c.code, got.code, "%s %s: %v", c.response, flags, got)
-			require.Contains(t, got.out+got.err, c.says)
-			require.Equal(t, c.code == exitUsage, got.out == "", "a script must not read SAFE: %v", got)
-		}
-	}
-}
-
 func TestOkToStopAcceptsBrokerIDsAsFlags(t *testing.T) {
 	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"verdict":"SAFE","summary":{"headline":"%s"}}`, r.URL.Query()["nodeIds"])

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,6 +33,72 @@ func TestChecksAreStrictUnlessTheCallerSaysOtherwise(t *testing.T) {
 			require.NotContains(t, strict, good)
 			_, lenient := n.get(t, s.url+path+"&strict=false")
 			require.Contains(t, lenient, good)
+		}
+	})
+}
+
+// A service that doesn't know the field strict checks only Kafka's internal topics, and it rejects unknown fields.
+func TestChecksFailIfTheServiceDoesNotKnowStrict(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		server := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("strict") {
+				http.Error(w, errorBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
+				return
+			}
+			fmt.Fprint(w, `{"verdict":"SAFE","whole":true}`)
+		})
+
+		for _, command := range []string{"ok-to-stop 2", "is-whole"} {
+			for _, flags := range []string{"", "--no-strict", "-o json", "--wait=1h --stable-for=0s"} {
+				got := commandLine{network: n, args: strings.Fields(command + " --server=" + server + " " + flags)}.run(t)
+				require.Equal(t, exitUsage, got.code, "%s %s: %v", command, flags, got)
+				require.Contains(t, got.err, "is too old")
+				require.Empty(t, got.out, "a script must not read SAFE")
+			}
+		}
+	})
+}
+
+func TestStrictChecksFailIfTheServicePassesDespiteAMissingACL(t *testing.T) {
+	t.Parallel()
+	const (
+		acl          = `,"missingAcl":{"operation":"DESCRIBE"}}]`
+		count        = `"notChecked":[{"kind":"PARTITION_COUNT"` + acl
+		deniedTopics = `"notChecked":[{"kind":"TOPICS","fact":"topics that a DENY ACL may hide"` + acl
+		zooKeeper    = `"notChecked":[{"kind":"TOPIC_SETTINGS","fact":"whether ZooKeeper is up"` + acl
+		safe         = `"verdict":"SAFE",`
+		whole        = `"whole":true,`
+	)
+
+	simulate(t, func(t *testing.T, n network) {
+		for _, c := range []struct {
+			command, fields string
+			code            int
+		}{
+			{"ok-to-stop 2", safe + count, exitUsage},
+			{"ok-to-stop 2 --ignore-quorum", safe + count, exitUsage},
+			{"ok-to-stop 2 --no-strict", safe + count, exitOK},
+			{"ok-to-stop 2", `"verdict":"NOT_SAFE",` + count, exitFailed},
+			{"ok-to-stop 2", safe + `"notChecked":[{"kind":"PARTITION_COUNT"}]`, exitOK},
+			{"ok-to-stop 2", safe + deniedTopics, exitUsage},
+			{"ok-to-stop 2", safe + `"quorum":{"voters":[1]},` + deniedTopics, exitOK},
+			{"ok-to-stop 2 --ignore-quorum", safe + deniedTopics, exitOK},
+			{"is-whole", whole + count, exitUsage},
+			{"is-whole --no-strict", whole + count, exitOK},
+			{"is-whole", count, exitFailed},
+			{"is-whole", whole + zooKeeper, exitUsage},
+			{"is-whole --ignore-quorum", whole + zooKeeper, exitOK},
+		} {
+			server := n.serverRespondingWith(t, http.StatusOK, "{"+c.fields+"}")
+			for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
+				got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + server + " " + flags)}.run(t)
+				require.Equal(t, c.code, got.code, "%s %s with %s: %v", c.command, flags, c.fields, got)
+				if c.code == exitUsage {
+					require.Contains(t, got.err, "is too old for a strict check")
+					require.Empty(t, got.out, "a script must not read SAFE")
+				}
+			}
 		}
 	})
 }

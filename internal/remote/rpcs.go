@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -36,24 +35,22 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
 }
 
-// OkToStop calls the RPC of that name. An old version of the service checks only Kafka's internal topics, and its
-// response has no topics field. If such a service says SAFE, OkToStop returns an error, because the answer can't be
-// trusted. Any other answer is still valid, and gets a warning.
+// OkToStop calls the RPC of that name. It fails if the service says SAFE after a check that was less strict than requested.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	resp, err := get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
-	if err != nil || resp.GetTopics() != nil {
-		return resp, err
+	if gap := skippedForStop(req, resp); gap != nil {
+		return nil, c.notStrictEnough(gap)
 	}
-	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE {
-		return nil, failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command: it does not check user topics or the controller quorum")
-	}
-	resp.Warnings = append(resp.Warnings, "The service is too old to check user topics or the controller quorum. Upgrade it before you rely on this verdict.")
-	return resp, nil
+	return resp, err
 }
 
-// IsWhole calls the RPC of that name.
+// IsWhole calls the RPC of that name. Like OkToStop, it fails if the check passed but was less strict than requested.
 func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
-	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
+	resp, err := get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
+	if gap := skippedForHealth(req, resp); gap != nil {
+		return nil, c.notStrictEnough(gap)
+	}
+	return resp, err
 }
 
 // ListBrokers returns the brokers. A newly started service may not have tried to connect to them yet, so ListBrokers polls
