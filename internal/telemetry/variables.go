@@ -12,8 +12,8 @@ const (
 )
 
 // ignoredVariables lists the standard OpenTelemetry environment variables that coordsvc ignores, and what to do instead.
-// Some platforms set these variables in every container. If coordsvc honored them, existing installations on those
-// platforms would change their behavior unasked. The two PROTOCOL variables are ignored only in part (see below).
+// Some platforms set these variables in every container. If coordsvc honored them, it would send traces on those
+// platforms without being asked to. The two PROTOCOL variables are ignored only in part (see below).
 var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_SDK_DISABLED", onOrOff},
 	{"OTEL_TRACES_EXPORTER", onOrOff},
