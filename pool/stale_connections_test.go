@@ -41,7 +41,7 @@ func viaOneName(cfg *Config) {
 	dial := cfg.Dial
 	brokers := map[string]string{"10.0.0.1:9092": cfg.Bootstrap[2], "10.0.0.2:9092": cfg.Bootstrap[0], "10.0.0.3:9092": cfg.Bootstrap[1]}
 	cfg.Bootstrap = []string{"kafka.example:9092"}
-	cfg.DiscoverBrokers = false
+	cfg.BootstrapOnly = true
 	cfg.LookupHost = func(context.Context, string) ([]string, error) {
 		return strings.Fields("10.0.0.1 10.0.0.2 10.0.0.3"), nil
 	}
@@ -87,7 +87,7 @@ func TestPoolLeavesAStaleBrokerIfOnlyOneAddressWorks(t *testing.T) {
 						k.stubs[2].Forget()
 						k.lookUpOn(t, 4)
 						require.Zero(t, k.stubs[2].Count(kafkawire.APIKeyFindCoordinator), "%d connections", connections)
-						require.Empty(t, k.CutOff())
+						require.Empty(t, k.Outdated())
 						require.False(t, k.StandsStill())
 					})
 				}
@@ -114,11 +114,11 @@ func TestOnlyAdvertisedAddressIsStaleOnceALoadBalancerShowsAHigherOffset(t *test
 	withKRaft(t, kraftOptions{adjust: []func(*Config){reachesBroker3}}, func(t *testing.T, k *kraftCluster) {
 		k.stall()
 		time.Sleep(2*offsetsInterval + time.Second)
-		require.Empty(t, k.CutOff())
+		require.Empty(t, k.Outdated())
 
 		balancer.sticks.Store(false)
 		time.Sleep(offsetsInterval)
-		require.Equal(t, []string{k.stubs[2].Addr()}, k.CutOff())
+		require.Equal(t, []string{k.stubs[2].Addr()}, k.Outdated())
 	})
 }
 
@@ -148,11 +148,11 @@ func TestLoadBalancerIsStaleWhileItLeadsOnlyToABrokerBelowTheFloor(t *testing.T)
 		balancer.sticks.Store(true)
 		k.stubs[0].Disconnect()
 		time.Sleep(2 * pingInterval)
-		require.Never(t, func() bool { return k.CutOff() == nil }, 5*time.Minute, time.Second)
+		require.Never(t, func() bool { return k.Outdated() == nil }, 5*time.Minute, time.Second)
 
 		balancer.sticks.Store(false)
 		time.Sleep(maxStandstillPause + staleWithin)
-		require.Empty(t, k.CutOff())
+		require.Empty(t, k.Outdated())
 	})
 }
 
@@ -183,7 +183,7 @@ func TestPoolUsesAnAliasOnlyAsASecondChoiceIfOneAdvertisedAddressWorks(t *testin
 		time.Sleep(time.Minute)
 		require.Equal(t, map[string]bool{advertised: true}, k.choices(t))
 
-		retry, err := k.AcquireFor(t.Context(), Want{Avoid: []string{advertised}})
+		retry, err := k.Acquire(t.Context(), Want{Avoid: []string{advertised}})
 		require.NoError(t, err)
 		require.NotEqual(t, advertised, retry.Addr())
 		retry.Release()
@@ -205,7 +205,7 @@ func TestSilentConnectionIsNotReplacedByOneBelowTheFloor(t *testing.T) {
 		k.stubs[0].On(kafkawire.APIKeyAPIVersions, func(*kafkatest.Request) {})
 
 		time.Sleep(staleWithin)
-		require.Equal(t, []string{alias}, k.CutOff())
+		require.Equal(t, []string{alias}, k.Outdated())
 	})
 }
 

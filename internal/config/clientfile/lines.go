@@ -1,11 +1,14 @@
 package clientfile
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
@@ -51,6 +54,9 @@ func parse(content []byte) (map[string]entry, error) {
 		if key == "" {
 			continue
 		}
+		if strings.Contains(strings.Trim(key, "\x00"), "\x00") { // the config would be lost as an unknown one
+			return nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
+		}
 
 		found := entry{key: key, line: i + 1}
 		if keys[key] == forLibrdkafka || key == librdkafkaKeytab || librdkafka {
@@ -78,14 +84,14 @@ func parse(content []byte) (map[string]entry, error) {
 // Java's encoding for properties files.
 func decodeText(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
-	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {
-		return text, err
+	if err == nil {
+		return text, nil
 	}
-	var latin strings.Builder
-	for _, b := range content {
-		latin.WriteRune(rune(b))
+	converted, err := charmap.ISO8859_1.NewDecoder().Bytes(bytes.TrimPrefix(content, []byte("\ufeff")))
+	if err != nil {
+		return "", err
 	}
-	return textfile.Decode([]byte(latin.String()))
+	return textfile.Decode(converted)
 }
 
 // isLibrdkafka reports whether the lines come from a librdkafka config file. Such a file has at least one config that only

@@ -49,7 +49,7 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 		return nil, &SyntaxError{1, err.Error()}
 	}
 	if before, _, found := strings.Cut(text, "\x00"); found {
-		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte, so this is not a text file"}
+		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte; save the file as UTF-8"}
 	}
 
 	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser sometimes counts CRLF as two lines

@@ -3,12 +3,11 @@
 package textfile
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"unicode/utf8"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -24,18 +23,10 @@ func (e *LineError) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.
 // Decode returns the text of a file without its byte order mark and trailing line breaks.
 // An error gives the cause and never quotes the file.
 func Decode(content []byte) (string, error) {
-	decoded, _, err := transform.Bytes(decoder(), content)
-	if err != nil {
-		return "", err
-	}
+	decoded, _, err := transform.Bytes(transform.Chain(decoder(), encoding.UTF8Validator), content)
 	text := string(decoded)
-	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // most text is at least half zero bytes in UTF-16 and UTF-32
-		return "", errors.New("it looks like UTF-16 without a byte order mark, or UTF-32; save it as UTF-8")
-	}
-	// Find the first badly encoded character. Decoding left invalid UTF-8 bytes unchanged, and turned invalid UTF-16 into
-	// U+FFFD. IndexRune with RuneError matches both. If the file is valid UTF-8, any U+FFFD is genuine, so accept the file.
-	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
-		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
+	if err != nil {
+		return "", &LineError{1 + strings.Count(text, "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
 	}
 	return strings.TrimRight(text, "\r\n"), nil
 }

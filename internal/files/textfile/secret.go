@@ -32,7 +32,7 @@ func checkSecret(secret string) error {
 	case strings.ContainsAny(secret, "\r\n"):
 		return errors.New("it has more than one line; it must contain only the secret")
 	case strings.ContainsAny(secret, "\x00\x01"): // SASL messages use these bytes as separators
-		return errors.New("it contains a control character (NUL or SOH)")
+		return errors.New("it contains a control character (NUL or SOH); save it as UTF-8 text")
 	}
 	return nil
 }
