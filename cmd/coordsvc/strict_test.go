@@ -82,13 +82,14 @@ func TestStrictChecksFailIfTheServicePassesDespiteAMissingACL(t *testing.T) {
 			{"ok-to-stop 2", `"verdict":"NOT_SAFE",` + count, exitFailed},
 			{"ok-to-stop 2", safe + `"notChecked":[{"kind":"PARTITION_COUNT"}]`, exitOK},
 			{"ok-to-stop 2", safe + deniedTopics, exitUsage},
-			{"ok-to-stop 2", safe + `"quorum":{"voters":[1]},` + deniedTopics, exitOK},
-			{"ok-to-stop 2 --ignore-quorum", safe + deniedTopics, exitOK},
+			{"ok-to-stop 2 --ignore-quorum", safe + deniedTopics, exitUsage},
+			{"ok-to-stop 2", safe + `"notChecked":[{"kind":"KEYS"` + acl, exitOK},
+			{"is-whole", whole + deniedTopics, exitUsage},
+			{"is-whole", whole + `"notChecked":[{"kind":"MIN_IN_SYNC"` + acl, exitUsage},
 			{"is-whole", whole + count, exitUsage},
 			{"is-whole --no-strict", whole + count, exitOK},
 			{"is-whole", count, exitFailed},
 			{"is-whole", whole + zooKeeper, exitUsage},
-			{"is-whole --ignore-quorum", whole + zooKeeper, exitOK},
 		} {
 			server := n.serverRespondingWith(t, http.StatusOK, "{"+c.fields+"}")
 			for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
@@ -98,6 +99,15 @@ func TestStrictChecksFailIfTheServicePassesDespiteAMissingACL(t *testing.T) {
 					require.Contains(t, got.err, "is too old for a strict check")
 					require.Empty(t, got.out, "a script must not read SAFE")
 				}
+			}
+
+			if c.code == exitUsage { // a service that is strict in all checks has decided that the gap doesn't matter
+				current := n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
+					w.Header().Set("Coordsvc-Strict", "all")
+					fmt.Fprint(w, "{"+c.fields+"}")
+				})
+				got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + current)}.run(t)
+				require.Equal(t, exitOK, got.code, "%s with %s: %v", c.command, c.fields, got)
 			}
 		}
 	})

@@ -38,20 +38,12 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 
 // OkToStop calls the RPC of that name. It fails if the service says SAFE after a check that was less strict than requested.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
-	resp, err := get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
-	if gap := skippedForStop(req, resp); gap != nil {
-		return nil, c.notStrictEnough(gap)
-	}
-	return resp, err
+	return get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
 }
 
 // IsWhole calls the RPC of that name. Like OkToStop, it fails if the check passed but was less strict than requested.
 func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
-	resp, err := get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
-	if gap := skippedForHealth(req, resp); gap != nil {
-		return nil, c.notStrictEnough(gap)
-	}
-	return resp, err
+	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
 }
 
 // ListBrokers returns the brokers. A newly started service may not have tried to connect to them yet, so ListBrokers polls

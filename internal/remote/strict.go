@@ -1,58 +1,45 @@
 package remote
 
 import (
+	"net/http"
+	"slices"
+
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // A command must never pass on the word of a service that checked less than the command asked for. Commands always send
-// the field strict, so a service that doesn't know that field rejects the call. A service that knows the field may still
-// apply it to fewer checks. Its response then lists the other checks in not_checked, where this file looks for them.
+// the field strict, so a service that doesn't know that field rejects the call. A service that applies the field to all
+// checks says so in a header. Without that header, the command can't tell whether a skipped check mattered.
 
-// These values identify the checks in a [coordsvcv1.Gap].
-const (
-	kindPartitionCount = "PARTITION_COUNT"
-	factDeniedTopics   = "topics that a DENY ACL may hide"
-	factZooKeeperIsUp  = "whether ZooKeeper is up"
-)
+// decidingGaps are the kinds of [coordsvcv1.Gap] that a service without the header may wrongly accept.
+var decidingGaps = []string{"PARTITION_COUNT", "TOPICS", "TOPIC_SETTINGS", "MIN_IN_SYNC"}
 
-// skippedForStop returns a check that a SAFE response has skipped although req is strict, or nil.
-func skippedForStop(req *coordsvcv1.OkToStopRequest, resp *coordsvcv1.OkToStopResponse) *coordsvcv1.Gap {
-	if !req.GetStrict() || resp.GetVerdict() != coordsvcv1.OkToStopResponse_SAFE {
+// checkStrictness returns an error if a strict check has passed, but may have skipped something that it needed.
+func (c *Client) checkStrictness(req, resp proto.Message, header http.Header) error {
+	check, isCheck := req.(interface{ GetStrict() bool })
+	if !isCheck || !check.GetStrict() || header.Get("Coordsvc-Strict") == "all" {
 		return nil
 	}
-
-	// With KRaft, a strict SAFE either has the quorum or was told to ignore it, and may skip the search for DENY ACLs.
-	usesZooKeeper := resp.GetQuorum() == nil && !req.GetIgnoreQuorum()
-	return findDenied(resp.GetNotChecked(), func(gap *coordsvcv1.Gap) bool {
-		return gap.GetKind() == kindPartitionCount || usesZooKeeper && gap.GetFact() == factDeniedTopics
-	})
-}
-
-// skippedForHealth returns a check that the response for a healthy cluster has skipped although req is strict, or nil.
-func skippedForHealth(req *coordsvcv1.IsWholeRequest, resp *coordsvcv1.IsWholeResponse) *coordsvcv1.Gap {
-	if !req.GetStrict() || !resp.GetWhole() {
-		return nil
-	}
-
-	return findDenied(resp.GetNotChecked(), func(gap *coordsvcv1.Gap) bool {
-		return gap.GetKind() == kindPartitionCount || !req.GetIgnoreQuorum() && gap.GetFact() == factZooKeeperIsUp
-	})
-}
-
-// findDenied returns the first required check that was skipped because of a missing ACL, or nil.
-func findDenied(notChecked []*coordsvcv1.Gap, isRequired func(*coordsvcv1.Gap) bool) *coordsvcv1.Gap {
-	for _, gap := range notChecked {
-		if gap.GetMissingAcl() != nil && isRequired(gap) {
-			return gap
+	for _, gap := range gapsOfPassedCheck(resp) {
+		if gap.GetMissingAcl() != nil && slices.Contains(decidingGaps, gap.GetKind()) {
+			return failure(codes.InvalidArgument, ReasonTooOld, false,
+				"the service at %s is too old for a strict check, because it passed without checking %s (%s); upgrade it, or add --no-strict",
+				c.base, gap.GetFact(), gap.GetCause())
 		}
 	}
 	return nil
 }
 
-func (c *Client) notStrictEnough(gap *coordsvcv1.Gap) error {
-	return failure(codes.InvalidArgument, ReasonTooOld, false,
-		"the service at %s is too old for a strict check, because it passed without checking %s (%s); upgrade it, or add --no-strict",
-		c.base, gap.GetFact(), gap.GetCause())
+// gapsOfPassedCheck returns what a SAFE or healthy response has not checked. For any other response, it returns nil.
+func gapsOfPassedCheck(resp proto.Message) []*coordsvcv1.Gap {
+	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && stop.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE {
+		return stop.GetNotChecked()
+	}
+	if health, ok := resp.(*coordsvcv1.IsWholeResponse); ok && health.GetWhole() {
+		return health.GetNotChecked()
+	}
+	return nil
 }
