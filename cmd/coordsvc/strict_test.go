@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -33,6 +34,10 @@ func TestChecksAreStrictUnlessTheCallerSaysOtherwise(t *testing.T) {
 			require.NotContains(t, strict, good)
 			_, lenient := n.get(t, s.url+path+"&strict=false")
 			require.Contains(t, lenient, good)
+
+			response := httptest.NewRecorder()
+			n.proxyTo(t, s.url).ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+			require.Equal(t, "all", response.Header().Get("Coordsvc-Strict"), "without it, the commands distrust a pass with gaps")
 		}
 	})
 }
