@@ -40,7 +40,7 @@ var (
 // causes an error instead of blocking forever. The content of a pipe is cut off after MaxTotalSize bytes.
 func Open(path string) (io.ReadCloser, error) {
 	info, err := os.Stat(path)
-	if err != nil || !isPipe(info) {
+	if err != nil || !isPipe(path, info) {
 		return os.Open(path)
 	}
 
@@ -51,7 +51,16 @@ func Open(path string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(pipe.content)), nil
 }
 
-func isPipe(info fs.FileInfo) bool { return info.Mode()&fs.ModeNamedPipe != 0 }
+// isPipe also accepts a terminal at a path such as /dev/stdin, because what a user pastes there can be read only once too.
+func isPipe(path string, info fs.FileInfo) bool {
+	mayBeTerminal := info.Mode()&fs.ModeCharDevice != 0 && isInherited(path)
+	return info.Mode()&fs.ModeNamedPipe != 0 || mayBeTerminal
+}
+
+// isInherited reports whether path names a file that was already open when coordsvc started.
+func isInherited(path string) bool {
+	return path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+}
 
 func drainOnce(path string, info fs.FileInfo) drainedPipe {
 	pipesMu.Lock()
@@ -79,8 +88,6 @@ func drain(path string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	// The writer of an inherited pipe was there before coordsvc started, so it isn't worth waiting for another one.
-	isInherited := path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
 	deadline := time.Now().Add(writerWait)
 	poll := time.NewTicker(pipePoll) // no portable call waits for a writer with a timeout
 	defer poll.Stop()
@@ -90,7 +97,7 @@ func drain(path string) ([]byte, error) {
 		_, err := content.ReadFrom(limited)
 		switch {
 		case errors.Is(err, syscall.EAGAIN): // on macOS, Go doesn't wait for a slow writer
-		case err != nil, content.Len() > 0, isInherited:
+		case err != nil, content.Len() > 0, isInherited(path): // an inherited pipe won't get another writer
 			return content.Bytes(), err
 		case time.Now().After(deadline):
 			return nil, errNoWriter

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/creack/pty"
 	"github.com/stretchr/testify/require"
 )
 
@@ -119,4 +120,23 @@ func TestReloadDoesNotWaitForAPipeThatHasReplacedAFile(t *testing.T) {
 	_, err = value.Check()
 	require.EqualError(t, err, "x.a-file: "+path+": is not a file")
 	require.Equal(t, "one", *value.Get())
+}
+
+func TestTextPastedIntoTheTerminalCanBeReadAgain(t *testing.T) {
+	forgetPipes(t)
+	keyboard, terminal, err := pty.Open()
+	require.NoError(t, err)
+	defer keyboard.Close()
+	defer terminal.Close()
+	_, err = keyboard.WriteString("secret\n\x04") // Ctrl-D ends the input
+	require.NoError(t, err)
+
+	_, err = Read(terminal.Name())
+	require.EqualError(t, err, "is not a file", "a device that is not inherited")
+
+	for range 2 {
+		content, err := Read(fmt.Sprintf("/dev/fd/%d", terminal.Fd()))
+		require.NoError(t, err)
+		require.Equal(t, "secret\n", string(content))
+	}
 }

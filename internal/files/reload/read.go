@@ -39,7 +39,7 @@ func Read(path string) ([]byte, error) {
 	switch {
 	case info.Mode().IsRegular():
 		regularPaths.Store(path, true)
-	case wasRegular, !isPipe(info):
+	case wasRegular, !isPipe(path, info):
 		return nil, errors.New("is not a file")
 	}
 
