@@ -131,7 +131,13 @@ func fill(selector, text string) action { return chromedp.SetValue(chromedp.CSS(
 
 func (b *tab) signIn(token string) { b.load(fill("#token", token), click(".sign-in button")) }
 
-func (b *tab) text(selector string) string { return run(b, chromedp.Text(chromedp.CSS(selector))) }
+// text returns the visible text of an element, once the whole page is visible.
+func (b *tab) text(selector string) string {
+	b.t.Helper()
+	run(b, chromedp.Text(chromedp.CSS(selector))) // waits for the element, and so for its page
+	b.await(complete)
+	return run(b, chromedp.Text(chromedp.CSS(selector)))
+}
 
 // complete is a JavaScript condition that is true once the whole page is visible. The console hides long tables during
 // the first frame.
