@@ -21,7 +21,8 @@ func (p *process) consoleText(t *testing.T, page string) string {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
-	return strings.Join(strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(string(body), " "))), " ")
+	markup := strings.ReplaceAll(string(body), `<span class="port">`, "") // this tag is inside a word
+	return strings.Join(strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(markup, " "))), " ")
 }
 
 // awaitPage waits until a page of the console contains the wanted text. It has to poll, because the brokers don't all
