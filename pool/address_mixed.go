@@ -52,11 +52,11 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists detects bootstrap addresses that lead to different clusters, even if their cluster ids are equal or
+// awaitBrokerLists detects bootstrap addresses that lead to different clusters, even if their cluster ids are equal or
 // missing. Two addresses are suspect if they have returned broker lists that don't overlap. The pool then compares the
 // broker configs and topics at both, and [Cluster.AddressProblems] shows the result. If no address is suspect, the call
 // returns immediately. [Cluster.CheckBootstrap] calls this method as its last step.
-func (c *Cluster) CheckBrokerLists(ctx context.Context) {
+func (c *Cluster) awaitBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
 	c.mu.Unlock()

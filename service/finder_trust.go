@@ -32,14 +32,13 @@ func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]
 // findFirst is for the calls that begin before the pool has compared the bootstrap addresses. A long-running service does
 // that in the background, but a command may exit right after its first lookup.
 func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Result, error) {
-	began := time.Now()
 	results, err := f.byPartition.find(ctx, p, keys)
 	hasResponse := slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy != "" })
 	if !hasResponse {
 		return results, err
 	}
 
-	f.awaitBootstrapChecks(ctx, time.Since(began))
+	f.awaitBootstrapChecks(ctx)
 	f.hasChecked.Store(true)
 	if f.outdatedFailureOf(results) != nil {
 		return f.byPartition.find(ctx, p, keys) // the pool now prefers other brokers
@@ -47,27 +46,19 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 	return results, nil
 }
 
-// awaitBootstrapChecks gives the pool a moment to notice that the bootstrap addresses lead to different clusters, or that
-// a broker is cut off from the controllers. It waits only briefly, so that a dead address can't delay a result by much.
-func (f *Finder) awaitBootstrapChecks(ctx context.Context, lookupTook time.Duration) {
-	const (
-		minTimeToConnect = 100 * time.Millisecond
-		minTimeToCompare = time.Second
-	)
-
-	// The pool compares what the bootstrap addresses report, so it needs a response from each one. A working address should
-	// respond about as fast as the lookup did. So the slower the lookup was, the longer we wait for these responses.
-	wait := max(minTimeToCompare, lookupTook)
-	if deadline, ok := ctx.Deadline(); ok {
+// awaitBootstrapChecks lets the pool notice that the bootstrap addresses lead to different clusters, or that a broker is
+// cut off from the controllers. The pool gives up on a silent address by itself. The limit here is for a broker that
+// returns coordinators but no Metadata.
+func (f *Finder) awaitBootstrapChecks(ctx context.Context) {
+	// A check needs one dial and up to three requests in a row, and a request takes no longer than a dial.
+	wait := time.Second + 4*f.cluster.DialTime()
+	if deadline, ok := ctx.Deadline(); ok { // the context may be a waits.Limit, which isn't canceled at its deadline
 		wait = min(wait, time.Until(deadline))
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	connecting, stopConnecting := context.WithTimeout(ctx, max(minTimeToConnect, lookupTook))
-	defer stopConnecting()
 
-	f.cluster.CheckBootstrap(connecting)
-	f.cluster.CheckBrokerLists(ctx) // waits only for the addresses that have responded
+	f.cluster.CheckBootstrap(ctx)
 }
 
 // Distrust returns the error that [Finder.Find] would give instead of these results of [Finder.FindOn], or nil.

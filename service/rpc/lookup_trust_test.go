@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -38,6 +40,73 @@ func TestAllOfAFindersFirstCallsFailIfTheAddressesLeadToTwoClusters(t *testing.T
 		}
 		calls.Wait()
 	})
+}
+
+// onEachLink runs test on fast and slow links, with and without a login. It repeats each, because the pool starts with a
+// random address.
+func onEachLink(t *testing.T, layout democluster.Layout, test func(*testing.T, *link)) {
+	t.Helper()
+	for _, roundTrip := range []time.Duration{time.Millisecond, 50 * time.Millisecond, 200 * time.Millisecond} {
+		for _, loginTrips := range []int{0, 4} {
+			t.Run(fmt.Sprintf("%v,%d login trips", roundTrip, loginTrips), func(t *testing.T) {
+				for range 10 {
+					synctest.Test(t, func(t *testing.T) {
+						l := newLink(t, layout, roundTrip)
+						l.loginTrips = loginTrips
+						test(t, l)
+					})
+				}
+			})
+		}
+	}
+}
+
+func TestFirstLookupFailsIfOneOfManyAddressesLeadsToAnotherCluster(t *testing.T) {
+	layout := democluster.Layout{Brokers: 6}
+	layout.Alter = func(node int32, resp kafkawire.Response) {
+		if metadata, ok := resp.(*kafkawire.MetadataResponse); ok && node == 6 {
+			metadata.ClusterID = "other"
+		}
+	}
+	for _, name := range []string{"discovery", "no discovery"} {
+		t.Run(name, func(t *testing.T) {
+			onEachLink(t, layout, func(t *testing.T, l *link) {
+				s := l.service(t, addressChoices[name])
+				_, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+				require.ErrorContains(t, err, "different clusters")
+			})
+		})
+	}
+}
+
+func TestOnlyTheFirstLookupWaitsForACheckThatCannotFinish(t *testing.T) {
+	tests := map[string]struct {
+		fault   func(*link)
+		maxWait time.Duration
+	}{
+		"an address refuses connections": {func(l *link) { l.kill(3) }, 100 * time.Millisecond},
+		"an address is silent":           {func(l *link) { l.dropPackets(3) }, 600 * time.Millisecond},
+		"Metadata gets no response":      {func(l *link) { l.alsoLose(kafkawire.APIKeyMetadata, time.Minute) }, 1100 * time.Millisecond},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+				test.fault(l)
+				s := l.service(t)
+
+				// The limit begins with the first connection, because the pool may try the silent address first.
+				require.Eventually(t, func() bool { return s.cluster.DialTime() > 0 }, time.Minute, time.Millisecond)
+				for _, limit := range []time.Duration{test.maxWait, 100 * time.Millisecond} {
+					began := time.Now()
+					results, err := s.finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{groupOnBroker2})
+					require.NoError(t, err)
+					require.Nil(t, results[0].Err)
+					require.Less(t, time.Since(began), limit)
+				}
+			})
+		})
+	}
 }
 
 // The last broker's offset stands still, because the controllers have lost their quorum. Its coordinators are right.
