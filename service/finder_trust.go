@@ -15,9 +15,11 @@ import (
 // findTrusted looks up the keys, and fails all of them if the bootstrap addresses lead to several clusters. Each batch
 // checks its own broker, see [batch.received].
 func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]Result, error) {
-	find := f.byPartition.find // calls findEach for the keys that must be sent
-	if !f.hasChecked.Load() {
-		find = f.findFirst
+	find := f.findFirst
+	select {
+	case <-f.checked:
+		find = f.byPartition.find // calls findEach for the keys that must be sent
+	default:
 	}
 	results, err := find(ctx, p, keys)
 
@@ -38,26 +40,37 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 		return results, err
 	}
 
-	f.awaitBootstrapChecks(ctx)
-	f.hasChecked.Store(true)
+	f.awaitBootstrapCheck(ctx)
 	if f.outdatedFailureOf(results) != nil {
 		return f.byPartition.find(ctx, p, keys) // the pool now prefers other brokers
 	}
 	return results, nil
 }
 
-// awaitBootstrapChecks lets the pool notice that the bootstrap addresses lead to different clusters, or that a broker is
-// cut off from the controllers. The pool gives up on a silent address by itself. The limit here is for a broker that
-// returns coordinators but no Metadata.
-func (f *Finder) awaitBootstrapChecks(ctx context.Context) {
-	// A check needs one dial and up to three requests in a row, and a request takes no longer than a dial.
-	wait := time.Second + 4*f.cluster.DialTime()
-	if deadline, ok := ctx.Deadline(); ok { // the context may be a waits.Limit, which isn't canceled at its deadline
-		wait = min(wait, time.Until(deadline))
-	}
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
+// awaitBootstrapCheck lets the pool notice that the bootstrap addresses lead to different clusters, or that a broker is
+// cut off from the controllers. The check runs once for all calls, so a call that can't wait doesn't end it for the others.
+func (f *Finder) awaitBootstrapCheck(ctx context.Context) {
+	f.startCheck.Do(func() { go f.checkBootstrap() })
 
+	var outOfTime <-chan time.Time
+	if deadline, ok := ctx.Deadline(); ok {
+		outOfTime = time.After(time.Until(deadline) * 3 / 4) // the rest is for repeating the lookup
+	}
+	select {
+	case <-f.checked:
+	case <-outOfTime:
+	case <-ctx.Done():
+	}
+}
+
+// checkBootstrap runs the pool's check, and then closes f.checked. The pool gives up on a silent address by itself, so the
+// limit here is for a broker that returns coordinators but no Metadata.
+func (f *Finder) checkBootstrap() {
+	defer close(f.checked)
+
+	const steps = 16 // the longest check has about this many requests in a row, and none takes longer than a dial
+	ctx, cancel := context.WithTimeout(f.batchCtx, 2*time.Second+steps*f.cluster.DialTime())
+	defer cancel()
 	f.cluster.CheckBootstrap(ctx)
 }
 

@@ -1,7 +1,9 @@
 package rpc
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
 )
 
@@ -61,22 +64,107 @@ func onEachLink(t *testing.T, layout democluster.Layout, test func(*testing.T, *
 	}
 }
 
-func TestFirstLookupFailsIfOneOfManyAddressesLeadsToAnotherCluster(t *testing.T) {
-	layout := democluster.Layout{Brokers: 6}
+// layoutWithForeignBroker returns a cluster whose last broker reports another cluster's id.
+func layoutWithForeignBroker(brokers int32) democluster.Layout {
+	layout := democluster.Layout{Brokers: brokers}
 	layout.Alter = func(node int32, resp kafkawire.Response) {
-		if metadata, ok := resp.(*kafkawire.MetadataResponse); ok && node == 6 {
+		if metadata, ok := resp.(*kafkawire.MetadataResponse); ok && node == brokers {
 			metadata.ClusterID = "other"
 		}
 	}
+	return layout
+}
+
+func TestFirstLookupFailsIfOneOfManyAddressesLeadsToAnotherCluster(t *testing.T) {
 	for _, name := range []string{"discovery", "no discovery"} {
 		t.Run(name, func(t *testing.T) {
-			onEachLink(t, layout, func(t *testing.T, l *link) {
+			onEachLink(t, layoutWithForeignBroker(6), func(t *testing.T, l *link) {
 				s := l.service(t, addressChoices[name])
 				_, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
 				require.ErrorContains(t, err, "different clusters")
 			})
 		})
 	}
+}
+
+// Clusters with the same id are told apart by their configs and topics, which takes many round trips.
+func TestFirstLookupFailsIfTwoClustersHaveTheSameID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Layout{Brokers: 2}
+		layout.Alter = func(node int32, resp kafkawire.Response) {
+			if metadata, ok := resp.(*kafkawire.MetadataResponse); ok {
+				metadata.Brokers = metadata.Brokers[node-1 : node]
+				metadata.Topics = nil // a shared topic id would prove that it is one cluster
+			}
+		}
+		s := newLink(t, layout, 200*time.Millisecond).service(t)
+		_, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+		require.ErrorContains(t, err, "different clusters")
+	})
+}
+
+// serviceWithDistantCluster returns a service with two addresses. The second leads to another cluster over a slower link,
+// where the first response comes after 400 ms.
+func serviceWithDistantCluster(t *testing.T) *CoordinatorService {
+	t.Helper()
+	near := newLink(t, layoutWithForeignBroker(2), time.Millisecond)
+	far := &link{network: near.network, roundTrip: 200 * time.Millisecond}
+	return near.service(t, func(cfg *pool.Config) {
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if addr == brokerAddr(2) {
+				return far.dial(ctx, network, addr)
+			}
+			return near.dial(ctx, network, addr)
+		}
+	})
+}
+
+func TestFirstLookupWaitsForADistantAddressThatResponds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, err := serviceWithDistantCluster(t).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+		require.ErrorContains(t, err, "different clusters")
+	})
+}
+
+func TestCallThatCannotWaitForTheCheckDoesNotEndItForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serviceWithDistantCluster(t)
+		awaitConnection(t, s)
+		request := &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2}
+
+		hurried, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		_, err := s.GetCoordinator(hurried, request)
+		require.NoError(t, err)
+
+		_, err = s.GetCoordinator(t.Context(), request)
+		require.ErrorContains(t, err, "different clusters")
+	})
+}
+
+func TestFirstLookupKeepsTimeToAskAnotherBroker(t *testing.T) {
+	var fenced atomic.Bool
+	fenced.Store(true)
+	for range 20 { // the pool starts with a random address
+		synctest.Test(t, func(t *testing.T) {
+			l := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond)
+			l.dropPackets(3)
+			s := l.service(t)
+			awaitConnection(t, s)
+
+			hurried, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			defer cancel()
+			resp, err := s.GetCoordinator(hurried, &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+			require.NoError(t, err)
+			require.EqualValues(t, 3, resp.GetResult().GetCoordinator().GetNodeId())
+		})
+	}
+}
+
+// awaitConnection waits until the pool has its first connection, because it may try a slow address first.
+func awaitConnection(t *testing.T, s *CoordinatorService) {
+	t.Helper()
+	require.Eventually(t, func() bool { return s.cluster.DialTime() > 0 }, time.Minute, time.Millisecond)
 }
 
 func TestOnlyTheFirstLookupWaitsForACheckThatCannotFinish(t *testing.T) {
@@ -86,7 +174,7 @@ func TestOnlyTheFirstLookupWaitsForACheckThatCannotFinish(t *testing.T) {
 	}{
 		"an address refuses connections": {func(l *link) { l.kill(3) }, 100 * time.Millisecond},
 		"an address is silent":           {func(l *link) { l.dropPackets(3) }, 600 * time.Millisecond},
-		"Metadata gets no response":      {func(l *link) { l.alsoLose(kafkawire.APIKeyMetadata, time.Minute) }, 1100 * time.Millisecond},
+		"Metadata gets no response":      {func(l *link) { l.alsoLose(kafkawire.APIKeyMetadata, time.Minute) }, 2100 * time.Millisecond},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -94,9 +182,8 @@ func TestOnlyTheFirstLookupWaitsForACheckThatCannotFinish(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 				test.fault(l)
 				s := l.service(t)
+				awaitConnection(t, s)
 
-				// The limit begins with the first connection, because the pool may try the silent address first.
-				require.Eventually(t, func() bool { return s.cluster.DialTime() > 0 }, time.Minute, time.Millisecond)
 				for _, limit := range []time.Duration{test.maxWait, 100 * time.Millisecond} {
 					began := time.Now()
 					results, err := s.finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{groupOnBroker2})
