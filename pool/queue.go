@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -18,17 +19,30 @@ import (
 // result to a waiter never blocks.
 type waiter struct {
 	want    Want
-	node    int32 // the only broker that the caller accepts, or NoNode
+	broker  *broker // the broker at want.Addr, or nil
 	granted chan grant
 	place   *list.Element
 	served  bool // the caller has received a connection; guarded by Cluster.mu
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
+// node returns the id of the only broker that the caller accepts, or NoNode. The id at an address may change meanwhile.
+func (w *waiter) node() int32 {
+	switch {
+	case w.want.Node != nil:
+		return *w.want.Node
+	case w.broker != nil:
+		return w.broker.node.Load()
+	default:
+		return kafkawire.NoNode
+	}
+}
+
 // needsOtherBroker reports whether w is waiting for one specific broker other than node. It returns false if node is
 // NoNode, which stands for all brokers.
 func (w *waiter) needsOtherBroker(node int32) bool {
-	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
+	wanted := w.node()
+	return node != kafkawire.NoNode && wanted != kafkawire.NoNode && wanted != node
 }
 
 // A grant is the result of asking for a connection: either the connection or an error.
@@ -71,10 +85,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
 	}
 
-	w := &waiter{want: want, node: kafkawire.NoNode, granted: make(chan grant, 1), paced: c.mayPace(&want)}
-	if want.Node != nil {
-		w.node = *want.Node
-	}
+	w := &waiter{want: want, broker: c.byAddr[strings.ToLower(want.Addr)], granted: make(chan grant, 1), paced: c.mayPace(&want)}
 	// Ordinary callers queue ahead of low-priority ones (see [Yielding]). Within each group, a caller that is
 	// retrying goes first.
 	switch {
@@ -87,7 +98,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	}
 
 	c.count.waited.Add(1)
-	c.serveQueueAt(w.node)
+	c.serveQueueAt(w.node())
 	return grant{}, w
 }
 
@@ -106,7 +117,7 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		// Check whether another broker can serve the caller now. The caller may be waiting for a preferred
 		// broker that has hung, and whose connections are therefore all busy. The pool stops preferring a broker
 		// that has not responded for lateAfter.
-		c.serveQueueAt(w.node)
+		c.serveQueueAt(w.node())
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
 		c.preemptFor(w)

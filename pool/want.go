@@ -43,12 +43,15 @@ func (w *Want) matchesNodeAndAddr(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that might suit the caller: those with the wanted node id, or else all brokers. It uses
-// the index c.byNode because, during ok-to-stop, each broker of a large cluster can have its own waiting caller. Scanning
-// all brokers for each of those callers would hold the lock for long, and so delay lookups. The caller holds c.mu.
+// candidates returns the brokers that might suit the caller: those with the wanted node id or address, or else all
+// brokers. It uses the indexes because each broker of a large cluster can have its own waiting caller. Scanning all
+// brokers for each of those callers would hold the lock for long, and so delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
+	}
+	if b := c.byAddr[strings.ToLower(want.Addr)]; b != nil {
+		return []*broker{b}
 	}
 	return c.brokers
 }

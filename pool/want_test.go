@@ -2,11 +2,13 @@ package pool
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -77,6 +79,43 @@ func TestWaitingForASpecificBrokerDoesNotBlockCallersThatAcceptAnyBroker(t *test
 		held.Release()
 		lease := <-got
 		require.EqualValues(t, 2, lease.Node())
+		lease.Release()
+	})
+}
+
+// In a round of stale.go, each busy broker has a caller that waits for its address. The pool serves the queue under its
+// lock, so the work for one such caller must not grow with the size of the cluster.
+func TestCallerThatWaitsForAnAddressConcernsOnlyThatBroker(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
+		c.Start()
+		synctest.Wait()
+		held := acquireNode(t, c, 2)
+		want := Want{Addr: strings.ToUpper(held.Addr())}
+
+		got := make(chan *Lease)
+		go func() {
+			lease, err := c.Acquire(t.Context(), want)
+			assert.NoError(t, err)
+			got <- lease
+		}()
+		synctest.Wait()
+
+		c.mu.Lock()
+		waiting := c.waiters.Front().Value.(*waiter)
+		assert.Len(t, c.candidates(&want), 1)
+		assert.True(t, waiting.needsOtherBroker(1))
+		assert.False(t, waiting.needsOtherBroker(2))
+
+		held.broker.node.Store(4) // another broker takes over the address
+		c.indexNodes()
+		assert.False(t, waiting.needsOtherBroker(4))
+		c.mu.Unlock()
+
+		held.Release()
+		lease := <-got
+		require.Equal(t, stubs[1].Addr(), lease.Addr())
 		lease.Release()
 	})
 }
