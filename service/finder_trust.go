@@ -64,12 +64,13 @@ func (f *Finder) awaitBootstrapCheck(ctx context.Context) {
 }
 
 // checkBootstrap runs the pool's check, and then closes f.checked. The pool gives up on a silent address by itself, so the
-// limit here is for a broker that returns coordinators but no Metadata.
+// limit here is for a broker that returns coordinators but no Metadata. Closing the Finder doesn't end the check, or the
+// waiting calls would return unchecked results. Closing the cluster does.
 func (f *Finder) checkBootstrap() {
 	defer close(f.checked)
 
-	const steps = 16 // the longest check has about this many requests in a row, and none takes longer than a dial
-	ctx, cancel := context.WithTimeout(f.batchCtx, 2*time.Second+steps*f.cluster.DialTime())
+	const steps = 16 // the longest check has about this many requests in a row, each about as quick as a dial
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second+steps*f.cluster.DialTime())
 	defer cancel()
 	f.cluster.CheckBootstrap(ctx)
 }

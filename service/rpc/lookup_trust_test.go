@@ -142,6 +142,39 @@ func TestCallThatCannotWaitForTheCheckDoesNotEndItForOthers(t *testing.T) {
 	})
 }
 
+func TestClosingTheFinderDoesNotLetAWaitingCallSkipTheCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serviceWithDistantCluster(t)
+		awaitConnection(t, s)
+		time.AfterFunc(50*time.Millisecond, func() { assert.NoError(t, s.finder.Close(t.Context())) })
+
+		_, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
+		require.ErrorContains(t, err, "different clusters")
+	})
+}
+
+func TestLookupsAtAnAddressWithoutMetadataDoNotProlongTheCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		l.alsoLose(kafkawire.APIKeyMetadata, time.Minute)
+		s := l.service(t, addressChoices["no discovery"])
+
+		var lookups sync.WaitGroup
+		defer lookups.Wait()
+		for n := range 100 {
+			lookups.Go(func() {
+				time.Sleep(time.Duration(n) * 30 * time.Millisecond)
+				_, err := s.finder.Find(t.Context(), kafkawire.KeyTypeGroup, []string{groupOnBroker2})
+				assert.NoError(t, err)
+			})
+		}
+
+		began := time.Now()
+		s.cluster.CheckBootstrap(t.Context())
+		require.Less(t, time.Since(began), 1100*time.Millisecond)
+	})
+}
+
 func TestFirstLookupKeepsTimeToAskAnotherBroker(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
