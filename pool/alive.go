@@ -146,15 +146,6 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 		return nil
 	}
 
-	c.mu.Lock()
-	isOutdated := cn.isBelow(b.progress.floor)
-	c.mu.Unlock()
-	if isOutdated { // a load balancer has chosen a stale broker
-		cn.Close()
-		c.count.closed[closedReset].Add(1)
-		return nil
-	}
-
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
 		// The new connection works, but the old one may be about to deliver its response too. So wait briefly. If that
 		// response arrives, the caller cancels ctx.
@@ -229,7 +220,6 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.epoch = b.epoch
 	cn.opened = fresh.opened
 	cn.expires = fresh.expires
-	cn.offset = fresh.offset
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identifiedUntil = longAgo
@@ -237,7 +227,7 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 		b.identifiedConn = nil
 	}
 
-	b.dialSucceeded(cn)
+	c.admit(b, cn)
 	c.replacedSilentAt = c.clock.now()
 	c.serveQueue()
 	c.wake()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -52,9 +53,12 @@ type broker struct {
 	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	membership       membership                 // whether the other brokers still list the broker, see cutoff.go
-	progress         progress                   // whether the broker keeps applying metadata, see stale.go
-	featuresRetest   retest                     // when to try ApiVersions v3 again, if a proxy seems to drop it
-	clusterChecked   bool                       // this bootstrap address has told us its cluster id
+	conns            []*conn                    // the connections that the pool may still lend, whether idle or in use
+	freshness        freshness                  // that of the freshest connection, see evidence.go
+	doubtedAt        instant                    // when a connection was last found to be behind or outdated
+	isLoggedAsStale  bool
+	featuresRetest   retest // when to try ApiVersions v3 again, if a proxy seems to drop it
+	clusterChecked   bool   // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int
 	yielding         []*conn // the connections held by low-priority callers (see [Yielding]), oldest first
@@ -62,6 +66,7 @@ type broker struct {
 	slowDials        int   // dials that are taking so long that the pool also dials another broker
 	epoch            int64 // raised by [Cluster.retireConnections]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
+	reading          int   // see [Cluster.reading]
 	pinging          bool
 	pingedAt         instant
 	state            brokerChange // the current state, see [broker.noteState]
@@ -81,6 +86,11 @@ type broker struct {
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
+
+// isAdvertised reports whether a broker advertises this address, so that it leads to that broker only.
+func (b *broker) isAdvertised() bool {
+	return b.discovered || b.membership.ownList().has(strings.ToLower(b.addr))
+}
 
 // version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }

@@ -10,13 +10,14 @@ import (
 // A conn is a connection together with the pool's bookkeeping for it.
 type conn struct {
 	*kafkaconn.Conn
+	evidence
 	accepted        bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]
 	epoch           int64                   // broker.epoch when the dial began; if the two differ, the connection isn't reused
 	opened          instant                 // when the dial began
 	expires         instant                 // when the connection reaches its maximum age
 	respondedAt     instant                 // when the last response came; only the lease's holder writes this
 	idleSince       instant                 // when the connection last became idle
-	offset          int64                   // the applied offset that the broker last reported on it, or 0; see stale.go
+	isOutdated      atomic.Bool             // the result of [Lease.IsOutdated]
 	closeOnRelease  bool                    // set by [Lease.Retire]
 	awaitsResponse  bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
 	session         atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated

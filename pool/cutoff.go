@@ -2,7 +2,6 @@ package pool
 
 import (
 	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -15,7 +14,7 @@ import (
 // A bootstrap address may be a load balancer, which could lead to any broker in the list that it last returned. If the
 // other brokers stop listing even one of those brokers, the pool marks the address as cut off. The missing broker may
 // simply have stopped, so the pool keeps pinging the address for a newer list, until the mark is cleared or a dial fails
-// (see [Cluster.keepsWarm]). If the pool has no other address to compare with, see stale_standstill.go and
+// (see [Cluster.keepsWarm]). If the pool has no other address to compare with, see evidence_search.go and
 // [Cluster.checkVisited].
 
 // reconnectPause is the minimum time between two occasions on which [Cluster.setCutOff] closes a broker's connections.
@@ -97,15 +96,6 @@ func (m *membership) forgetOwnList() {
 // dropEvidence forgets the list that omits the broker. The broker stays cut off until the pool gets the next list.
 func (m *membership) dropEvidence() { m.peerList = peerList{} }
 
-// Outdated returns the addresses of brokers that still respond, but from outdated metadata, because they are cut off or
-// stale (see the package's terms). Outdated takes no lock and sends no request. The caller must not change the result.
-func (c *Cluster) Outdated() []string {
-	if addrs := c.outdated.Load(); addrs != nil {
-		return *addrs
-	}
-	return nil
-}
-
 // noteList records the broker list that a broker has just returned. It then works out again which brokers are cut off,
 // that is, missing from another broker's list. The caller holds c.mu.
 func (c *Cluster) noteList(from *broker, shared *sharedList) {
@@ -116,11 +106,12 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	hasChanged := from.membership.noteOwnList(from.addr, shared)
 	c.setCutOff(from, from.isOmittedFrom(from.membership.peerList.list))
 
-	hasOldMetadata := !from.membership.isTrusted() || from.progress.stale
+	hasOldMetadata := !from.membership.isTrusted() || from.freshness == outdated
 	if hasChanged || !hasOldMetadata { // an old list must not make newer brokers look cut off
 		c.notePeerList(from, shared)
 	}
-	c.publishOutdated()
+	c.judge()
+	c.serveQueue()
 }
 
 // notePeerList applies the list that one broker has returned to all other brokers. The caller holds c.mu.
@@ -182,25 +173,4 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 		}
 	}
 	return false
-}
-
-// publishOutdated updates the result of [Cluster.Outdated]. The caller holds c.mu.
-func (c *Cluster) publishOutdated() {
-	c.staleOffset = 0
-	for _, b := range c.brokers {
-		if b.discovered && b.progress.stale {
-			c.staleOffset = max(c.staleOffset, b.progress.offset)
-		}
-	}
-
-	var addrs []string
-	for _, b := range c.brokers {
-		if b.membership.isCutOff() && c.keepsWarm(b) || c.mayBeStale(b) {
-			addrs = append(addrs, b.addr)
-		}
-	}
-	if !slices.Equal(addrs, c.Outdated()) {
-		c.outdated.Store(&addrs)
-		c.serveQueue()
-	}
 }

@@ -1,10 +1,12 @@
 package pool
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -181,9 +183,14 @@ func (c *Cluster) takeFrom(b *broker, want *Want, now instant) grant {
 	return grant{b: b, res: res, when: now}
 }
 
-// takeAll takes all idle connections of b. The caller holds c.mu.
+// takeAll takes all idle connections of b, the one that was used last at the end. puddle is a stack, so if they go back in
+// that order, the unused ones can expire. The caller holds c.mu.
 func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
+	if b.idle == 0 {
+		return nil
+	}
 	all := b.pool.AcquireAllIdle()
+	slices.SortFunc(all, func(a, b *puddle.Resource[*conn]) int { return cmp.Compare(a.Value().idleSince, b.Value().idleSince) })
 	c.idle -= b.idle
 	b.idle = 0
 	b.inUse += len(all)
@@ -232,6 +239,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	// dialed or re-authenticated. Slow dials (see hedgeAfter) are not subtracted, because a new dial to another broker may
 	// finish sooner.
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
+	if now.Sub(c.readBegan) < lateAfter { // a read takes one round trip, so it ends sooner than a dial would
+		missing -= c.reading
+	}
 	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want
@@ -264,7 +274,7 @@ func (c *Cluster) dialForSpecificBrokers(node int32, now instant) (others int) {
 		}
 
 		b := c.nextDial(want, now)
-		needsDial := b != nil && !want.noDial && b.dialing == b.slowDials && !c.isAtYieldingLimit(want, b)
+		needsDial := b != nil && b.dialing == b.slowDials && !c.isAtYieldingLimit(want, b)
 		if needsDial && !c.defersDial(w, b) {
 			c.dial(b)
 		}

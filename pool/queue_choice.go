@@ -21,7 +21,7 @@ const (
 
 func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 	callerAvoids := slices.Contains(want.Avoid, b.addr)
-	isOutdated := b.membership.isCutOff() || c.mayBeStale(b)
+	isOutdated := b.freshness == outdated
 	isUnlisted := c.discovered > 0 && !b.discovered
 	isFallback := isUnlisted && !c.onBootstrap()
 	switch {
@@ -31,7 +31,7 @@ func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 		return rankAvoided
 	case isOutdated:
 		return rankOutdated
-	case !b.membership.isTrusted():
+	case b.freshness == behind || !b.membership.isTrusted():
 		return rankMayBeReplaced
 	case callerAvoids && isFallback:
 		return rankCallerAvoidsFallback

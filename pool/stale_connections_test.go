@@ -117,7 +117,7 @@ func TestOnlyAdvertisedAddressIsStaleOnceALoadBalancerShowsAHigherOffset(t *test
 		require.Empty(t, k.Outdated())
 
 		balancer.sticks.Store(false)
-		time.Sleep(offsetsInterval)
+		time.Sleep(2 * offsetsInterval) // the next search finds the offset, and the next round shows that it grows
 		require.Equal(t, []string{k.stubs[2].Addr()}, k.Outdated())
 	})
 }
@@ -139,7 +139,8 @@ func TestHealthyConnectionsThroughALoadBalancerStayOpenUntilTheyAreIdle(t *testi
 	})
 }
 
-func TestLoadBalancerIsStaleWhileItLeadsOnlyToABrokerBelowTheFloor(t *testing.T) {
+// The pool can't tell this broker from a restored cluster that has lost its quorum, so the floor ends and a warning stays.
+func TestLoadBalancerThatLeadsOnlyToABrokerBelowTheFloorIsNeverBelievedWithoutAWarning(t *testing.T) {
 	balancer := new(roundRobin)
 	balancer.dials.Store(1) // the first connection leads to broker 1
 	withKRaft(t, kraftOptions{adjust: []func(*Config){balancer.asOnlyWay, withoutDiscovery, oneConnection}}, func(t *testing.T, k *kraftCluster) {
@@ -148,10 +149,13 @@ func TestLoadBalancerIsStaleWhileItLeadsOnlyToABrokerBelowTheFloor(t *testing.T)
 		balancer.sticks.Store(true)
 		k.stubs[0].Disconnect()
 		time.Sleep(2 * pingInterval)
-		require.Never(t, func() bool { return k.Outdated() == nil }, 5*time.Minute, time.Second)
+		require.Never(t, func() bool { return k.Outdated() == nil }, floorOutlasts-3*pingInterval, time.Second)
+		require.Never(t, func() bool { return !k.StandsStill() }, 5*time.Minute, time.Second)
+		require.Empty(t, k.Outdated())
 
 		balancer.sticks.Store(false)
-		time.Sleep(maxStandstillPause + staleWithin)
+		time.Sleep(maxSearchPause + staleWithin)
+		require.False(t, k.StandsStill())
 		require.Empty(t, k.Outdated())
 	})
 }

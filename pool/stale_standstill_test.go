@@ -28,8 +28,8 @@ func TestLostQuorumIsAStandstillAndNoBrokerIsStale(t *testing.T) {
 		dialsPerHour int
 	}{
 		"all brokers respond": {},
-		"one broker is left":  {stopped: 2, dialsPerHour: 60 * standstillDials},
-		"load balancer":       {hasBalancer: true, dialsPerHour: 60 * standstillDials},
+		"one broker is left":  {stopped: 2, dialsPerHour: 60 * searchDials},
+		"load balancer":       {hasBalancer: true, dialsPerHour: 60 * searchDials},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log testenv.Buffer
@@ -75,7 +75,7 @@ func TestOffsetThatRarelyGrowsCausesNoWarningAndFewConnections(t *testing.T) {
 				time.Sleep(15 * time.Minute)
 				accepted := k.accepted()
 				require.Never(t, func() bool { return k.StandsStill() || k.Outdated() != nil }, 30*time.Minute, offsetsInterval)
-				require.LessOrEqual(t, k.accepted()-accepted, 3*standstillDials)
+				require.LessOrEqual(t, k.accepted()-accepted, 3*searchDials)
 			})
 		})
 	}

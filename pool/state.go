@@ -22,6 +22,7 @@ type Cluster struct {
 	id             identity
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	outdated       atomic.Pointer[[]string]         // the result of Outdated; written under mu
+	standsStill    atomic.Bool                      // the result of StandsStill; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -54,6 +55,8 @@ type Cluster struct {
 	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
+	reading      int                 // connections that evidence_reads.go has taken, except the withheld ones
+	readBegan    instant             // when it took the last one
 	renewalAt    instant             // when the next SASL session must be renewed, or endOfTime
 	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
 	warmNext     int                 // whose turn it is for a background dial, so that hanging dials can't starve a broker
@@ -64,9 +67,9 @@ type Cluster struct {
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
 	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
-	offsetsDue       instant // when the next round of stale.go is due, or endOfTime during a round
-	staleOffset      int64   // the highest offset of a stale discovered broker, or 0; [Cluster.publishOutdated] updates it
-	standstill       standstill
+	frontier         frontier
+	hasDoubts        bool // some address is behind or outdated
+	isSearching      bool // a search of evidence_search.go is running
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
@@ -85,7 +88,6 @@ func (c *Cluster) wake() {
 type discovery struct {
 	running          bool
 	due              instant
-	pausedUntil      instant // until when a refresh waits for a round of stale.go, see [Cluster.startRoundIfDue]
 	begun            instant // when the last refresh began
 	appliedAt        instant // when the pool last used a Metadata response
 	failures         int

@@ -28,7 +28,6 @@ type Want struct {
 
 	yields     bool // the caller's context comes from [Yielding]
 	mayPreempt bool // this caller may take a connection from a low-priority caller; false for the pool's own requests
-	noDial     bool // the caller is in no hurry, and waits for one of the open connections to its broker
 }
 
 // ErrUnknownBroker means that the pool doesn't know the broker that a [Want] asks for. For example, the cluster has never

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -23,7 +22,7 @@ func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]
 	}
 	results, err := find(ctx, p, keys)
 
-	if e := f.mixedFailure(); e != nil {
+	if e := f.MixedFailure(); e != nil {
 		for i := range results {
 			results[i] = Result{Key: keys[i], Err: e}
 		}
@@ -34,6 +33,7 @@ func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]
 // findFirst is for the calls that begin before the pool has compared the bootstrap addresses. A long-running service does
 // that in the background, but a command may exit right after its first lookup.
 func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Result, error) {
+	began := time.Now()
 	results, err := f.byPartition.find(ctx, p, keys)
 	hasResponse := slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy != "" })
 	if !hasResponse {
@@ -41,8 +41,10 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 	}
 
 	f.awaitBootstrapCheck(ctx)
-	if f.outdatedFailureOf(results) != nil {
-		return f.byPartition.find(ctx, p, keys) // the pool now prefers other brokers
+	doubted := f.cluster.DoubtedSince(began)
+	isDoubted := func(r Result) bool { return slices.Contains(doubted, r.AnsweredBy) }
+	if slices.ContainsFunc(results, isDoubted) && ctx.Err() == nil {
+		return f.byPartition.find(ctx, p, keys) // the pool now prefers other connections
 	}
 	return results, nil
 }
@@ -75,14 +77,8 @@ func (f *Finder) checkBootstrap() {
 	f.cluster.CheckBootstrap(ctx)
 }
 
-// Distrust returns the error that [Finder.Find] would give instead of these results of [Finder.FindOn], or nil.
-func (f *Finder) Distrust(results []Result) *LookupError {
-	return cmp.Or(f.mixedFailure(), f.outdatedFailureOf(results))
-}
-
-// mixedFailure returns an error if the bootstrap addresses lead to several clusters. If they have all moved to another
-// cluster, there is no error, because the pool stays with the cluster that the user had named.
-func (f *Finder) mixedFailure() *LookupError {
+// MixedFailure returns the error of all lookups while the bootstrap addresses lead to several clusters, and otherwise nil.
+func (f *Finder) MixedFailure() *LookupError {
 	for _, problem := range f.cluster.AddressProblems() {
 		if problem.Kind == pool.MixedClusters && !problem.Moved {
 			e := Failure(ReasonMixedClusters, problem.Error())
@@ -93,20 +89,11 @@ func (f *Finder) mixedFailure() *LookupError {
 	return nil
 }
 
-// outdatedFailure returns an error if the broker at addr has outdated metadata, see [pool.Cluster.Outdated].
-func (f *Finder) outdatedFailure(addr string) *LookupError {
-	if !slices.Contains(f.cluster.Outdated(), addr) {
+// OutdatedFailure returns the error that replaces a lease's coordinators if its broker has outdated metadata, and otherwise
+// nil. Call it both before the request and after the response, because the broker may catch up in between.
+func OutdatedFailure(lease *pool.Lease) *LookupError {
+	if !lease.IsOutdated() {
 		return nil
 	}
-	return Failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+addr+", or has applied newer metadata")
-}
-
-// outdatedFailureOf returns an error if any of the coordinators comes from a broker with outdated metadata.
-func (f *Finder) outdatedFailureOf(results []Result) *LookupError {
-	for i := range results {
-		if e := f.outdatedFailure(results[i].AnsweredBy); e != nil && results[i].Err == nil {
-			return e
-		}
-	}
-	return nil
+	return Failure(ReasonMetadataOutdated, "another broker no longer lists the broker at "+lease.Addr()+", or has applied newer metadata")
 }

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -21,6 +22,16 @@ func (s *CoordinatorService) findOnce(ctx context.Context, lease *pool.Lease, t 
 		found[i] = foundOf(&results[i], brokers)
 	}
 	return found, nil
+}
+
+// findCurrent is like findOnce, but fails if the broker has outdated metadata, so that the inspection asks another broker.
+func (s *CoordinatorService) findCurrent(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
+	before := service.OutdatedFailure(lease)
+	found, err := s.findOnce(ctx, lease, t, keys)
+	if outdated := cmp.Or(before, service.OutdatedFailure(lease)); outdated != nil && err == nil {
+		return nil, outdated
+	}
+	return found, err
 }
 
 func foundOf(r *service.Result, brokers int) inspect.Found {

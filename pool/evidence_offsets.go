@@ -1,0 +1,138 @@
+package pool
+
+import "time"
+
+// A KRaft broker's ApiVersions response has the offset of the metadata that the broker has applied. This file compares
+// these offsets. Kafka documents only that the value grows, and a proxy may cache or invent it. So a low offset counts
+// against a connection only while it stands still, and a high one makes others outdated only once it has grown.
+
+const (
+	// tickWithin is the time in which idle records make the offset grow, with a margin. Kafka's default is 0.5 s.
+	tickWithin = 750 * time.Millisecond
+	// tolerance is how many records a broker may lack without being outdated. When the controller quorum is lost, its last
+	// records don't reach all brokers.
+	tolerance = 4
+	// floorOutlasts is how long the floor counts against an unfamiliar broker once no connection reaches it, in a cluster
+	// with idle records. The pool meanwhile searches for a better connection.
+	floorOutlasts = 30 * time.Second
+)
+
+// progress is what the offsets on one connection have shown. [Cluster.mu] guards it.
+type progress struct {
+	offset  int64 // 0 or less if the broker reports none
+	floor   int64 // the frontier's floor when the offset was read
+	readAt  instant
+	movedAt instant // when the offset last changed, or was first read
+	streak  int     // how many readings in a row have differed from the previous one
+
+	hasStalled bool // the offset has stood still below the floor, and hasn't reached it since
+	// isUnfamiliar is set if the connection began below the floor, at an offset that its address had not reported. It may
+	// lead to a stale broker, but also to a cluster that was recreated or restored.
+	isUnfamiliar bool
+}
+
+func (p *progress) isBelow(floor int64) bool { return p.offset > 0 && p.offset+tolerance < floor }
+
+// frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.surveyOffsets] says when it ends.
+type frontier struct {
+	floor   int64 // the highest offset that has grown on any connection
+	highest int64 // the highest offset on an open connection
+	leader  *conn // a connection that has reported the highest offset, or nil
+
+	readAt  instant // when the pool last read an offset again
+	movedAt instant // when it last found that an offset had changed
+	ticks   ticks
+	search  retest
+}
+
+// newFrontier returns the frontier of a cluster that the pool knows nothing about.
+func newFrontier(now instant) frontier {
+	return frontier{movedAt: now, ticks: ticks{trials: tickTrials}, search: retest{due: now.Add(2 * offsetsInterval)}}
+}
+
+// freshnessOf returns what the offsets say about a connection.
+func (f *frontier) freshnessOf(p *progress) freshness {
+	standsStill := p.offset > 0 && p.streak == 0
+	wasBelowFloor := p.isBelow(min(p.floor, f.floor))
+	switch {
+	case wasBelowFloor && (standsStill || p.hasStalled):
+		return outdated
+	case standsStill && p.offset < f.highest:
+		return behind
+	default:
+		return current
+	}
+}
+
+// noteFirst records the offset of a new connection. previous is the last connection to the same address, or nil.
+func (f *frontier) noteFirst(cn, previous *conn, now instant) {
+	p := progress{offset: cn.firstOffset(), floor: f.floor, readAt: now, movedAt: now}
+	isFamiliar := previous != nil && previous.progress.offset == p.offset && !previous.progress.isUnfamiliar
+	p.isUnfamiliar = p.isBelow(f.floor) && !isFamiliar
+	cn.progress = p
+
+	if p.offset > max(f.highest, f.floor)+tolerance {
+		f.movedAt = now
+	}
+}
+
+// noteNext records a further reading on a connection.
+func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
+	p := &cn.progress
+	hasMoved := p.offset > 0 && offset != p.offset
+	if hasMoved && offset > p.offset {
+		f.floor = max(f.floor, offset)
+	}
+	if hasMoved {
+		p.streak++
+		p.movedAt = now
+		f.movedAt = now
+	} else {
+		p.streak = 0
+	}
+	p.offset = offset
+	p.floor = f.floor
+	p.readAt = now
+	f.readAt = now
+
+	hasStood := now.Sub(p.movedAt) >= settleTime
+	p.hasStalled = p.isBelow(f.floor) && (p.hasStalled || hasStood)
+	p.isUnfamiliar = p.isBelow(f.floor) && p.isUnfamiliar
+
+	f.ticks.noteReading(p.streak, cn == f.leader)
+	if p.streak > 1 {
+		f.search = retest{}
+	}
+}
+
+// surveyOffsets finds the highest offset, and ends the frontier or its floor once they describe another cluster than the
+// one that responds now. The caller holds c.mu.
+func (c *Cluster) surveyOffsets(now instant) {
+	f := &c.frontier
+	f.highest = 0
+	f.leader = nil
+	var unfamiliar *conn
+	for cn := range c.conns() {
+		if cn.progress.offset > f.highest {
+			f.highest = cn.progress.offset
+			f.leader = cn
+		}
+		if cn.progress.isUnfamiliar && (unfamiliar == nil || cn.progress.streak > 0) {
+			unfamiliar = cn
+		}
+	}
+
+	patience := settleTime
+	if f.ticks.isRegular {
+		patience = floorOutlasts
+	}
+	switch isInDoubt := unfamiliar != nil && f.leader.progress.isBelow(f.floor); {
+	case c.IsMixed(): // the offsets of two clusters can't be compared
+		*f = newFrontier(now)
+	case !isInDoubt:
+	case unfamiliar.progress.streak > 0 || c.hasSecondOpinion(): // it isn't just one stale broker
+		*f = newFrontier(now)
+	case now.Sub(unfamiliar.progress.movedAt) >= patience: // it may be, so keep the warning about a standstill
+		f.floor = 0
+	}
+}

@@ -1,0 +1,184 @@
+package pool
+
+import (
+	"time"
+
+	"github.com/jackc/puddle/v2"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file keeps the evidence on each connection up to date. The pool reads an idle connection when that is due, and a
+// busy one when it comes back.
+
+// offsetsInterval is the time between two rounds, in which the pool reads the offset on every connection. It needs up to
+// two rounds to notice a stale broker. The interval is a little shorter than two ping intervals, so that an idle broker
+// gets this request instead of every second ping.
+const offsetsInterval = 2*pingInterval - time.Second
+
+// nextRead returns when to read cn again. The caller holds c.mu.
+func (c *Cluster) nextRead(b *broker, cn *conn) instant {
+	readAt := cn.progress.readAt
+	soon := readAt.Add(tickWithin)
+	nextRound := longAgo.Add(soon.Sub(longAgo).Truncate(offsetsInterval) + offsetsInterval)
+
+	switch {
+	case cn.isWithheld && readAt < cn.doubtedSince: // its last reading may just be older than the others
+		return readAt
+	case cn == c.frontier.leader && c.frontier.ticks.trials > 0:
+		return soon
+	case cn.freshness != current: // the pause doubles while the doubt lasts
+		return min(nextRound, max(soon, readAt.Add(cn.doubtedFor())))
+	case c.hasDoubts || c.StandsStill() || c.keepsWarm(b): // an unused bootstrap address matters only if brokers fail
+		return nextRound
+	default:
+		return endOfTime
+	}
+}
+
+// readBegins returns when the pool takes cn away from callers to read it. Callers come first for up to lateAfter, and a
+// round leaves them an idle connection. The caller holds c.mu, and has taken cn from the idle connections.
+func (c *Cluster) readBegins(cn *conn) instant {
+	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && c.reading > 0
+	switch {
+	case cn.isWithheld:
+		return longAgo
+	case isNeeded && cn.readDue != endOfTime:
+		return cn.readDue.Add(lateAfter)
+	default:
+		return cn.readDue
+	}
+}
+
+// startDueReads starts the reads that are due on b's idle connections, and returns when to call it again. The caller holds
+// c.mu.
+func (c *Cluster) startDueReads(b *broker, now instant) instant {
+	next := endOfTime
+	for _, cn := range b.conns {
+		if cn.readDue > now {
+			next = min(next, cn.readDue)
+		} else if b.idle > 0 {
+			next = min(next, c.reviewIdle(b, now))
+		}
+	}
+	return next
+}
+
+// reviewIdle takes those of b's idle connections that the pool must read now, and returns when the next one is due. The
+// caller holds c.mu.
+func (c *Cluster) reviewIdle(b *broker, now instant) instant {
+	next := endOfTime
+	for _, res := range c.takeAll(b) {
+		if begins := c.readBegins(res.Value()); begins > now {
+			next = min(next, begins)
+			c.putIdle(b, res)
+		} else {
+			c.beginRead(b, res)
+		}
+	}
+	return next
+}
+
+// beginRead reads a connection in the background. The connection counts as in use meanwhile. The caller holds c.mu.
+func (c *Cluster) beginRead(b *broker, res *puddle.Resource[*conn]) {
+	now := c.clock.now()
+	pause := res.Value().readDue.Sub(now) // a withheld connection comes early
+	willReturn := !res.Value().isWithheld
+	if willReturn {
+		b.reading++
+		c.reading++
+		c.readBegan = now
+	}
+
+	c.work.Go(func() {
+		c.sleep(pause)
+		if why := c.read(b, res); why != keep {
+			c.closeInUse(b, res, why)
+		} else {
+			c.giveBack(b, res, false)
+		}
+
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if willReturn {
+			b.reading--
+			c.reading--
+		}
+		c.reviewIdle(b, c.clock.now()) // restores the order of the idle connections, so that the unused ones still expire
+		c.wake()
+	})
+}
+
+// read asks the broker for its offset and judges the connection. It returns why the pool must close it, or keep.
+func (c *Cluster) read(b *broker, res *puddle.Resource[*conn]) closeReason {
+	cn := res.Value()
+	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
+		return why
+	}
+	lease := &Lease{cluster: c, broker: b, res: res, conn: cn}
+	offset, err := lease.appliedOffset()
+	if err != nil {
+		return closedBroken
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.clock.now()
+	c.frontier.noteNext(cn, offset, now)
+	c.judgeAddress(b, now)
+	if !cn.isWithheld || cn.doubtedFor() < tickWithin {
+		return keep
+	}
+
+	if cn.freshness == outdated {
+		c.logRate.Warn(b.log, "closed a connection that leads to a broker with outdated metadata; check the brokers behind this address, and the controllers")
+	}
+	return closedReset
+}
+
+// firstOffset returns the applied offset that the broker reported during the dial, or 0 if it reported none.
+func (c *conn) firstOffset() int64 {
+	if c.usesZooKeeper() {
+		return 0
+	}
+	return c.Versions().AppliedOffset
+}
+
+// appliedOffset asks the broker for its applied offset, and returns 0 if it reports none. For the broker's health, the
+// request counts as a ping, because a response doesn't show that lookups work.
+func (l *Lease) appliedOffset() (int64, error) {
+	c, b := l.cluster, l.broker
+	c.mu.Lock()
+	dropsFeatures := !b.featuresRetest.isDue(c.clock.now())
+	c.mu.Unlock()
+
+	v := l.featuresVersion()
+	hasOffset := v >= withFeatures && !l.UsesZooKeeper() // with ZooKeeper, the same field counts something else
+	hasFallenBack := v > l.conn.Versions().APIVersions
+	if !hasOffset || hasFallenBack && dropsFeatures {
+		return 0, nil
+	}
+
+	// A response to ApiVersions alone would hide a missing login, see [Lease.mayPingWithoutList].
+	if !l.conn.Accepted() {
+		if err := l.ping(c.base); err != nil {
+			return 0, err
+		}
+	}
+
+	resp := new(kafkawire.APIVersionsResponse)
+	_, err := l.exchangeOrReplace(c.base, oneRequest(c.connections.APIVersionsRequest(), resp, v))
+	if hasFallenBack && err == nil {
+		b.dialer.Forget() // the fallback was needless, and hides the offset of new connections
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case err == nil:
+		b.featuresRetest = retest{}
+	case hasFallenBack: // a proxy may drop this version, and then each try costs a connection
+		b.featuresRetest.postpone(c.clock.now(), maxRetestPause)
+	}
+	return resp.FinalizedFeaturesEpoch, err
+}
