@@ -41,12 +41,35 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 	}
 
 	f.awaitBootstrapCheck(ctx)
-	doubted := f.cluster.DoubtedSince(began)
-	isDoubted := func(r Result) bool { return slices.Contains(doubted, r.AnsweredBy) }
-	if slices.ContainsFunc(results, isDoubted) && ctx.Err() == nil {
-		return f.byPartition.find(ctx, p, keys) // the pool now prefers other connections
+	return f.repeatDoubted(ctx, p, results, began)
+}
+
+// repeatDoubted asks again for the coordinators that came from a connection that has turned out to be behind. The pool
+// now lends one that is ahead, so this costs one round trip, even if the brokers were only an idle record apart.
+func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result, since time.Time) ([]Result, error) {
+	usedAllTime := slices.ContainsFunc(results, func(r Result) bool { return r.Err != nil && r.Err.Retriable })
+	if usedAllTime { // a repeat would fail, so it is only for brokers that still haven't caught up
+		since = time.Now()
 	}
-	return results, nil
+	doubted := f.cluster.DoubtedSince(since)
+
+	var keys []string
+	var places []int
+	for i, r := range results {
+		if r.Err == nil && slices.Contains(doubted, r.AnsweredBy) {
+			keys = append(keys, r.Key)
+			places = append(places, i)
+		}
+	}
+	if keys == nil {
+		return results, nil
+	}
+
+	repeated, err := f.byPartition.find(ctx, p, keys)
+	for i, r := range repeated {
+		results[places[i]] = r
+	}
+	return results, err
 }
 
 // awaitBootstrapCheck lets the pool notice that the bootstrap addresses lead to different clusters, or that a broker is
