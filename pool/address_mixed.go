@@ -97,10 +97,10 @@ func (c *Cluster) checkBrokerLists() *check {
 // suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. Two addresses seem
 // to lead to the same cluster if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
-	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.membership.ownList()) == 0 })
+	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.list) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	for _, b := range all {
-		sharesBrokers := func(suspect *broker) bool { return overlap(b.membership.ownList(), suspect.membership.ownList()) }
+		sharesBrokers := func(suspect *broker) bool { return overlap(b.list, suspect.list) }
 		if !slices.ContainsFunc(suspects, sharesBrokers) {
 			suspects = append(suspects, b)
 		}
@@ -127,7 +127,7 @@ func (c *Cluster) compare(suspects []*broker) {
 	if err != nil {
 		for _, b := range suspects {
 			if b.open() == 0 { // the address is down, so its list may be old
-				b.membership.forgetOwnList()
+				b.list = nil
 			}
 		}
 		return

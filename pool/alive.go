@@ -54,7 +54,7 @@ func (l *Lease) needsPing(kind requestKind) bool {
 const manyBrokers = 20
 
 // ping checks that the broker responds on the connection. It normally sends Metadata, so that the pool can compare which
-// brokers each broker lists. That reveals a broker that has lost contact with the controllers (see cutoff.go).
+// brokers each broker lists. That reveals a broker that has lost contact with the controllers (see evidence_lists.go).
 func (l *Lease) ping(ctx context.Context) error {
 	// Send Metadata, except in a large cluster, where ApiVersions saves traffic. With 100 brokers, one round of Metadata
 	// pings would fetch 100 lists of 100 brokers each.
@@ -66,20 +66,21 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, which means that it doesn't fetch
-// the broker list. All of these must be true:
-//   - The cluster is large (see manyBrokers).
-//   - The pool discovered the broker through Metadata, and the broker supports ApiVersions.
-//   - The other brokers still list the broker (see cutoff.go).
-//   - The connection is known to be logged in, or to need no login (see [kafkaconn.Conn.Accepted]). An ApiVersions
-//     ping would not reveal a missing login, because a SASL listener answers ApiVersions without one.
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, because the cluster is large (see
+// manyBrokers) and refreshes cover this broker.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
+	isCovered := l.broker.discovered && len(l.broker.list) >= manyBrokers
+	l.cluster.mu.Unlock()
+	return isCovered && !l.conn.Versions().Assumed && !l.needsList()
+}
+
+// needsList reports whether a response to ApiVersions would prove too little. A SASL listener answers that request without
+// a login (see [kafkaconn.Conn.Accepted]), and only a new list can clear a connection that was omitted.
+func (l *Lease) needsList() bool {
+	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
-	b := l.broker
-	hasVersions := !l.conn.Versions().Assumed
-	isLarge := len(b.membership.ownList()) >= manyBrokers
-	return hasVersions && b.discovered && isLarge && !b.membership.isCutOff() && l.conn.Accepted()
+	return !l.conn.Accepted() || l.conn.wasOmitted
 }
 
 // listBrokers fetches the broker list with the cheapest possible Metadata request, and checks the cluster id in the
@@ -93,10 +94,18 @@ func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, e
 	if _, err = l.exchangeOrReplace(ctx, oneRequest(req, resp, v)); err != nil {
 		return nil, err
 	}
-	if err := l.cluster.id.verify(l.conn.Conn, &resp.MetadataResponse); err != nil {
+	list, err := l.cluster.verify(l.conn.Conn, &resp.MetadataResponse)
+	if err != nil {
 		l.noteResult(err)
 		return nil, err
 	}
+
+	c := l.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.noteList(l.conn, list)
+	c.judge()
+	c.serveQueueAt(l.node)
 	return &resp.MetadataResponse, nil
 }
 
@@ -220,6 +229,8 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.epoch = b.epoch
 	cn.opened = fresh.opened
 	cn.expires = fresh.expires
+	cn.list = fresh.list
+	cn.wasOmitted = false
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identifiedUntil = longAgo

@@ -52,7 +52,7 @@ type broker struct {
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
 	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
-	membership       membership                 // whether the other brokers still list the broker, see cutoff.go
+	list             brokerList                 // the brokers in the latest Metadata response from this address
 	conns            []*conn                    // the connections that the pool may still lend, whether idle or in use
 	freshness        freshness                  // that of the freshest connection, see evidence.go
 	doubtedAt        instant                    // when a connection was last found to be behind or outdated
@@ -89,7 +89,7 @@ func (b *broker) open() int { return b.idle + b.inUse }
 
 // isAdvertised reports whether a broker advertises this address, so that it leads to that broker only.
 func (b *broker) isAdvertised() bool {
-	return b.discovered || b.membership.ownList().has(strings.ToLower(b.addr))
+	return b.discovered || b.list.has(strings.ToLower(b.addr))
 }
 
 // version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.
@@ -112,9 +112,6 @@ func (c *Cluster) dialFailed(b *broker, err error, now instant) {
 	b.noteError(err)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		b.refusedAt = now
-	}
-	if b.open() == 0 {
-		b.membership.dropEvidence() // the other brokers also omit a broker while it restarts
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) || errors.Is(err, ErrLoginPaused) { // retry soon, because another dial can't lock an account

@@ -24,7 +24,10 @@ const settleTime = 4 * tickWithin
 
 // evidence is what a broker has reported on one connection, and what follows from that. [Cluster.mu] guards it.
 type evidence struct {
-	progress progress
+	progress progress    // see evidence_offsets.go
+	list     *sharedList // the brokers in the latest Metadata response, or nil; see evidence_lists.go
+	// wasOmitted is set if a newer list has lacked the broker, which has shown no sign of applying metadata since.
+	wasOmitted bool
 
 	// [Cluster.judgeAddress] derives these fields, and nothing else sets them.
 	freshness    freshness
@@ -56,7 +59,7 @@ func (c *Cluster) Outdated() []string {
 
 // DoubtedSince returns the addresses at which a connection has been behind or outdated at any moment since t.
 func (c *Cluster) DoubtedSince(t time.Time) (addrs []string) {
-	for _, b := range c.brokersWith(func(b *broker) bool { return b.doubtedAt >= c.clock.at(t) }) {
+	for _, b := range c.brokersWith(func(b *broker) bool { return b.freshness != current || b.doubtedAt >= c.clock.at(t) }) {
 		addrs = append(addrs, b.addr)
 	}
 	return addrs
@@ -66,6 +69,7 @@ func (c *Cluster) DoubtedSince(t time.Time) (addrs []string) {
 func (c *Cluster) judge() {
 	now := c.clock.now()
 	c.surveyOffsets(now)
+	c.surveyLists()
 
 	var addrs []string
 	hasDoubts := false
@@ -83,6 +87,10 @@ func (c *Cluster) judge() {
 // judgeAddress judges b's connections. An address is as good as its freshest connection, and lends no other. The caller
 // holds c.mu.
 func (c *Cluster) judgeAddress(b *broker, now instant) {
+	if c.mayBeReplaced(b, now) {
+		c.retireConnections(b)
+		c.wake()
+	}
 	if len(b.conns) == 0 {
 		b.freshness = current
 		return
@@ -90,17 +98,9 @@ func (c *Cluster) judgeAddress(b *broker, now instant) {
 
 	b.freshness = outdated
 	for _, cn := range b.conns {
-		cn.freshness = c.frontier.freshnessOf(&cn.progress)
-		if b.membership.isCutOff() {
-			cn.freshness = outdated
-		}
-		cn.isOutdated.Store(cn.freshness == outdated)
+		c.judgeConn(cn, now)
 		b.freshness = min(b.freshness, cn.freshness)
-
-		if cn.freshness == current {
-			cn.doubtedSince = longAgo
-		} else {
-			cn.doubtedSince = cmp.Or(cn.doubtedSince, now)
+		if cn.freshness != current {
 			b.doubtedAt = now
 		}
 	}
@@ -113,6 +113,22 @@ func (c *Cluster) judgeAddress(b *broker, now instant) {
 		c.reviewIdle(b, now)
 	}
 	c.logStale(b)
+}
+
+// judgeConn judges one connection by its offset and by the lister's list. The caller holds c.mu.
+func (c *Cluster) judgeConn(cn *conn, now instant) {
+	cn.wasOmitted = cn.wasOmitted || c.isOmitted(cn)
+	cn.freshness = c.frontier.freshnessOf(&cn.progress)
+	if cn.wasOmitted {
+		cn.freshness = outdated
+	}
+	cn.isOutdated.Store(cn.freshness == outdated)
+
+	if cn.freshness == current {
+		cn.doubtedSince = longAgo
+	} else {
+		cn.doubtedSince = cmp.Or(cn.doubtedSince, now)
+	}
 }
 
 // logStale logs when a broker has become stale, and when it has recovered. A healthy broker can need five seconds to apply

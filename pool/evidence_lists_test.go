@@ -67,7 +67,7 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 		formCluster(stubs[1:]...)
 		time.Sleep(noticeWithin)
 		for range 20 {
-			require.Equal(t, []string{alias}, c.Outdated())
+			require.True(t, isOutdatedAt(t, c, alias))
 			lease, err := c.Acquire(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
 			require.NoError(t, err)
 			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even a broker in Want.Avoid is better than a cut-off broker")
@@ -77,8 +77,18 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 
 		formCluster(stubs...)
 		time.Sleep(noticeWithin)
+		require.False(t, isOutdatedAt(t, c, alias))
 		require.Empty(t, c.Outdated())
 	})
+}
+
+// isOutdatedAt reports whether a connection to addr is outdated. It opens one if there is none.
+func isOutdatedAt(t *testing.T, c *Cluster, addr string) bool {
+	t.Helper()
+	lease, err := c.Acquire(t.Context(), Want{Addr: addr})
+	require.NoError(t, err)
+	defer lease.Release()
+	return lease.IsOutdated()
 }
 
 func TestStaleMetadataDoesNotMakeARestartedBrokerLookIsolated(t *testing.T) {
@@ -90,6 +100,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookIsolated(t *testing.T) {
 		formCluster(stubs[1:]...) // stubs[0] is now cut off, so its Metadata never shows that stubs[2] is back
 		time.Sleep(time.Minute)
 		for range 100 {
+			require.True(t, isOutdatedAt(t, c, alias))
 			require.Equal(t, []string{alias}, c.Outdated())
 			time.Sleep(200 * time.Millisecond)
 		}
@@ -182,35 +193,13 @@ func TestPoolReconnectsOnlyOnceToACutOffBrokerThatReturns(t *testing.T) {
 	})
 }
 
-func TestBrokerThatIsListedAgainTwiceIsAvoidedUntilThePoolReconnects(t *testing.T) {
-	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
-		rankOfThird := func(marks ...bool) int {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			b := c.byAddr[stubs[2].Addr()]
-			for _, isOmitted := range marks {
-				c.setCutOff(b, isOmitted)
-			}
-			return c.rank(b, &Want{}, c.clock.now())
-		}
-		formCluster(stubs[:3]...)
-		time.Sleep(noticeWithin)
-		require.Equal(t, rankServing, rankOfThird())
-
-		require.Equal(t, rankMayBeReplaced, rankOfThird(true, false), "worse than a healthy broker, but better than a cut-off broker")
-
-		retired := c.Stats().Retired["reset"]
-		time.Sleep(reconnectPause + noticeWithin)
-		require.Equal(t, rankServing, rankOfThird())
-		require.Greater(t, c.Stats().Retired["reset"], retired)
-	})
-}
-
 // The old machine has missed that broker 4 has joined.
 func TestOldConnectionsDoNotMakeANewBrokerLookCutOff(t *testing.T) {
 	withCutOffBroker(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub, _ *atomic.Pointer[kafkatest.Stub]) {
 		c.mu.Lock()
-		c.byAddr[stubs[2].Addr()].membership.reconnectAfter = c.clock.now().Add(time.Hour)
+		for _, cn := range c.byAddr[stubs[2].Addr()].conns {
+			cn.opened = c.clock.now().Add(time.Hour) // too young to be replaced
+		}
 		c.mu.Unlock()
 
 		all := []kafkawire.MetadataBroker{stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker(), stubs[3].Broker()}

@@ -33,6 +33,14 @@ type progress struct {
 
 func (p *progress) isBelow(floor int64) bool { return p.offset > 0 && p.offset+tolerance < floor }
 
+func (p *progress) hasStood() bool { return p.readAt.Sub(p.movedAt) >= settleTime }
+
+// lags reports whether p's offset is lower than other's, and isn't known to grow. One idle record doesn't count, because
+// the two were not read at the same moment.
+func (p *progress) lags(other *progress) bool {
+	return p.offset > 0 && p.streak == 0 && p.offset+1 < other.offset
+}
+
 // frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.surveyOffsets] says when it ends.
 type frontier struct {
 	floor   int64 // the highest offset that has grown on any connection
@@ -95,8 +103,7 @@ func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
 	p.readAt = now
 	f.readAt = now
 
-	hasStood := now.Sub(p.movedAt) >= settleTime
-	p.hasStalled = p.isBelow(f.floor) && (p.hasStalled || hasStood)
+	p.hasStalled = p.isBelow(f.floor) && (p.hasStalled || p.hasStood())
 	p.isUnfamiliar = p.isBelow(f.floor) && p.isUnfamiliar
 
 	f.ticks.noteReading(p.streak, cn == f.leader)

@@ -109,13 +109,16 @@ func (c *Cluster) beginRead(b *broker, res *puddle.Resource[*conn]) {
 	})
 }
 
-// read asks the broker for its offset and judges the connection. It returns why the pool must close it, or keep.
+// read renews the evidence on a connection, and judges it. It returns why the pool must close the connection, or keep.
 func (c *Cluster) read(b *broker, res *puddle.Resource[*conn]) closeReason {
 	cn := res.Value()
 	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
 		return why
 	}
 	lease := &Lease{cluster: c, broker: b, res: res, conn: cn}
+	if lease.needsList() && lease.ping(c.base) != nil {
+		return closedBroken
+	}
 	offset, err := lease.appliedOffset()
 	if err != nil {
 		return closedBroken
@@ -124,13 +127,17 @@ func (c *Cluster) read(b *broker, res *puddle.Resource[*conn]) closeReason {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
+	if hasResumed := cn.progress.hasStood() && offset > cn.progress.offset; hasResumed {
+		c.noteApplying(cn)
+	}
 	c.frontier.noteNext(cn, offset, now)
+	cn.wasOmitted = cn.wasOmitted && cn.progress.streak == 0 // a growing offset shows that it is not an old machine
 	c.judgeAddress(b, now)
 	if !cn.isWithheld || cn.doubtedFor() < tickWithin {
 		return keep
 	}
 
-	if cn.freshness == outdated {
+	if cn.progress.isBelow(c.frontier.floor) {
 		c.logRate.Warn(b.log, "closed a connection that leads to a broker with outdated metadata; check the brokers behind this address, and the controllers")
 	}
 	return closedReset
@@ -157,13 +164,6 @@ func (l *Lease) appliedOffset() (int64, error) {
 	hasFallenBack := v > l.conn.Versions().APIVersions
 	if !hasOffset || hasFallenBack && dropsFeatures {
 		return 0, nil
-	}
-
-	// A response to ApiVersions alone would hide a missing login, see [Lease.mayPingWithoutList].
-	if !l.conn.Accepted() {
-		if err := l.ping(c.base); err != nil {
-			return 0, err
-		}
 	}
 
 	resp := new(kafkawire.APIVersionsResponse)

@@ -16,8 +16,7 @@ import (
 // lead to another cluster, for example when an IP address is reused. The responses would then look valid, but describe
 // the wrong cluster.
 type identity struct {
-	id         atomic.Pointer[string]
-	onMetadata func(addr string, resp *kafkawire.MetadataResponse) // called with each response that [identity.verify] checks
+	id atomic.Pointer[string]
 
 	previous   atomic.Pointer[string] // the id that [identity.forget] dropped; nil once the pool has found a cluster again
 	generation atomic.Int64           // the result of [Cluster.Generation]
@@ -75,11 +74,12 @@ func (i *identity) forget() {
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify checks that a Metadata response comes from our cluster (see [identity.require]). It first passes the response to
-// i.onMetadata, so that the pool can record which cluster is at the connection's address.
-func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
-	i.onMetadata(c.Addr(), resp)
-	return i.require(c, resp)
+// verify returns the broker list of a Metadata response, or an error if it comes from another cluster (see
+// [identity.require]). It also records which cluster is at the connection's address.
+func (c *Cluster) verify(cn *kafkaconn.Conn, resp *kafkawire.MetadataResponse) (*sharedList, error) {
+	list := c.shareList(resp)
+	c.sawCluster(cn.Addr(), resp, list)
+	return list, c.id.require(cn, resp)
 }
 
 // require returns an error and marks the connection as broken if the Metadata response comes from another cluster.
@@ -97,15 +97,16 @@ func isForeign(resp *kafkawire.MetadataResponse, known *string) bool {
 	return known != nil && resp.ClusterID != "" && resp.ClusterID != *known
 }
 
-// check verifies that a new connection leads to our cluster. Every connection needs this, because the server at an
-// address may change, and a load balancer may send each connection to a different server.
-func (i *identity) check(ctx context.Context, c *kafkaconn.Conn) error {
-	if i.id.Load() == nil || c.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
-		return nil
+// checkNew verifies that a new connection leads to our cluster, and returns its broker list if it had to read one. Every
+// connection needs this, because the server at an address may change, and a load balancer may send each connection to a
+// different server.
+func (c *Cluster) checkNew(ctx context.Context, cn *kafkaconn.Conn) (*sharedList, error) {
+	if c.id.id.Load() == nil || cn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
+		return nil, nil
 	}
-	resp, err := c.Brokers(ctx)
+	resp, err := cn.Brokers(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return i.verify(c, resp)
+	return c.verify(cn, resp)
 }

@@ -12,7 +12,7 @@ const (
 	rankCallerAvoids                // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback                    // a bootstrap address that Metadata does not list, while enough discovered brokers work
 	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid
-	rankMayBeReplaced               // the broker is no longer cut off, but its connections may still lead to an old machine
+	rankBehind                      // another broker has applied newer metadata, see evidence.go
 	rankOutdated                    // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
 	rankCallerAvoidsOutdated        // an outdated broker that the caller has also asked to avoid
@@ -31,8 +31,8 @@ func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 		return rankAvoided
 	case isOutdated:
 		return rankOutdated
-	case b.freshness == behind || !b.membership.isTrusted():
-		return rankMayBeReplaced
+	case b.freshness == behind:
+		return rankBehind
 	case callerAvoids && isFallback:
 		return rankCallerAvoidsFallback
 	case callerAvoids:

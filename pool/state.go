@@ -68,8 +68,9 @@ type Cluster struct {
 
 	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
 	frontier         frontier
-	hasDoubts        bool // some address is behind or outdated
-	isSearching      bool // a search of evidence_search.go is running
+	lister           *conn // the connection with the newest broker list, or nil
+	hasDoubts        bool  // some address is behind or outdated
+	isSearching      bool  // a search of evidence_search.go is running
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running

@@ -83,7 +83,7 @@ func TestWaitingForASpecificBrokerDoesNotBlockCallersThatAcceptAnyBroker(t *test
 	})
 }
 
-// In a round of stale.go, each busy broker has a caller that waits for its address. The pool serves the queue under its
+// Each broker of a large cluster can have a caller that waits for its address. The pool serves the queue under its
 // lock, so the work for one such caller must not grow with the size of the cluster.
 func TestCallerThatWaitsForAnAddressConcernsOnlyThatBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {

@@ -57,7 +57,7 @@ func TestConnectionErrorSaysWhichSettingSuppliedTheBrokerAddress(t *testing.T) {
 				for advertised, source := range map[bool]string{false: "kafka.brokers", true: "advertised.listeners"} {
 					d := NewDialer(cfg, stub.Addr(), &countingObserver{})
 					d.Advertised = advertised
-					_, err := d.Connect(t.Context())
+					_, err := d.Connect(t.Context(), nil)
 					require.ErrorContains(t, err, source)
 					require.ErrorContains(t, d.NoResponseYet(), source)
 				}
@@ -71,7 +71,7 @@ func TestConnectionErrorSaysWhichSettingSuppliedTheBrokerAddress(t *testing.T) {
 func TestReauthenticationErrorSuggestsCheckingWhetherCoordsvcWasPaused(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // this stub responds to SaslHandshake with ILLEGAL_SASL_STATE
 	cfg := testConfig()
-	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context())
+	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context(), nil)
 	require.NoError(t, err)
 	defer c.Close()
 	cfg.SASL = &SASL{Mechanism: MechanismPlain, AllowPlaintext: true, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
@@ -118,7 +118,7 @@ func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error 
 	cfg.Dial = network.DialContext
 	d := NewDialer(cfg, stub.Addr(), &countingObserver{})
 	if hasWorked {
-		c, err := d.Connect(t.Context())
+		c, err := d.Connect(t.Context(), nil)
 		require.NoError(t, err)
 		c.Close()
 	}
@@ -129,7 +129,7 @@ func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error 
 		go io.Copy(io.Discard, server)
 		return limitedConn{client, map[string]error{"closes": io.EOF, "resets": syscall.ECONNRESET}[fault]}, nil
 	}
-	_, err := d.Connect(t.Context())
+	_, err := d.Connect(t.Context(), nil)
 	require.ErrorContains(t, d.NoResponseYet(), "max.connections")
 	return err
 }

@@ -4,7 +4,7 @@
 // This package uses these terms:
 //
 //   - The negotiation finds out which API versions a server supports. It may take several connections.
-//   - A connection is ready once it has completed TLS, the negotiation, SASL and [Config.Check].
+//   - A connection is ready once it has completed TLS, the negotiation, SASL and its [Check].
 //   - An exchange writes one or more requests to a connection, and reads their responses.
 //   - A frame is one response on the wire: a size of four bytes, and then that many bytes.
 //   - A server is silent if it has accepted the connection, but sends no response.

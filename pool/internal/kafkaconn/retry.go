@@ -40,7 +40,7 @@ func (n *negotiation) takeRetry() bool {
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether Connect should dial once more because the connection was lost during [Config.Check].
+// mayRepeatCheck reports whether Connect should dial once more because the connection was lost during its [Check].
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)
