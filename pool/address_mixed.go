@@ -97,10 +97,12 @@ func (c *Cluster) checkBrokerLists() *check {
 // suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. Two addresses seem
 // to lead to the same cluster if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
-	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.list) == 0 })
+	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool {
+		return !c.leadsToCluster(b) || len(b.sighting.list) == 0 || isForeign(b.sighting.clusterID, c.id.get())
+	})
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	for _, b := range all {
-		sharesBrokers := func(suspect *broker) bool { return overlap(b.list, suspect.list) }
+		sharesBrokers := func(suspect *broker) bool { return overlap(b.sighting.list, suspect.sighting.list) }
 		if !slices.ContainsFunc(suspects, sharesBrokers) {
 			suspects = append(suspects, b)
 		}
@@ -125,11 +127,6 @@ func (c *Cluster) compare(suspects []*broker) {
 	m := &c.comparison
 	m.running, m.due = false, c.clock.now().Add(compareAgainAfter)
 	if err != nil {
-		for _, b := range suspects {
-			if b.open() == 0 { // the address is down, so its list may be old
-				b.list = nil
-			}
-		}
 		return
 	}
 

@@ -70,7 +70,7 @@ func (l *Lease) ping(ctx context.Context) error {
 // manyBrokers) and refreshes cover this broker.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
-	isCovered := l.broker.discovered && len(l.broker.list) >= manyBrokers
+	isCovered := l.broker.discovered && len(l.broker.sighting.list) >= manyBrokers
 	l.cluster.mu.Unlock()
 	return isCovered && !l.conn.Versions().Assumed && !l.needsList()
 }
@@ -94,19 +94,30 @@ func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, e
 	if _, err = l.exchangeOrReplace(ctx, oneRequest(req, resp, v)); err != nil {
 		return nil, err
 	}
-	list, err := l.cluster.verify(l.conn.Conn, &resp.MetadataResponse)
-	if err != nil {
+	l.noteBrokers(&resp.MetadataResponse)
+	if err := l.cluster.id.require(l.conn.Conn, &resp.MetadataResponse); err != nil {
 		l.noteResult(err)
 		return nil, err
 	}
+	return &resp.MetadataResponse, nil
+}
 
-	c := l.cluster
+// noteBrokers records a Metadata response on the lease's connection.
+func (l *Lease) noteBrokers(resp *kafkawire.MetadataResponse) {
+	c, b := l.cluster, l.broker
+	list := c.shareList(resp)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.noteList(l.conn, list)
-	c.judge()
-	c.serveQueueAt(l.node)
-	return &resp.MetadataResponse, nil
+
+	hasMovedSince := b.sighting.clusterID != "" && b.sighting.clusterID != resp.ClusterID
+	if !hasMovedSince || c.cfg.BootstrapOnly { // without discovery, dials make no sightings
+		c.noteSighting(b, resp, list)
+	}
+	if !isForeign(resp.ClusterID, c.id.get()) {
+		c.noteList(l.conn, list)
+		c.judge()
+		c.serveQueueAt(l.node)
+	}
 }
 
 // exchangeOrReplace sends one small request and reads its response. If the response is late, it repeats the

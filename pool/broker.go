@@ -51,14 +51,12 @@ type broker struct {
 	listedAt         instant                    // when Metadata began to list this address
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
 	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
-	clusterID        string                     // the id of the cluster that a bootstrap address leads to
-	list             brokerList                 // the brokers in the latest Metadata response from this address
+	sighting         sighting                   // which cluster the address leads to
 	conns            []*conn                    // the connections that the pool may still lend, whether idle or in use
 	freshness        freshness                  // that of the freshest connection, see evidence.go
 	doubtedAt        instant                    // when a connection was last found to be behind or outdated
 	isLoggedAsStale  bool
 	featuresRetest   retest // when to try ApiVersions v3 again, if a proxy seems to drop it
-	clusterChecked   bool   // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int
 	yielding         []*conn // the connections held by low-priority callers (see [Yielding]), oldest first
@@ -80,16 +78,16 @@ type broker struct {
 
 	handshake *handshake // the certificate check in progress, or nil
 
-	visiting bool // visits.go is checking this address right now
-	visits   visits
-	logins   logins
+	visiting     bool // visits.go is checking this address right now
+	failedVisits int  // visits in a row that have not reached our cluster
+	logins       logins
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
 
 // isAdvertised reports whether a broker advertises this address, so that it leads to that broker only.
 func (b *broker) isAdvertised() bool {
-	return b.discovered || b.list.has(strings.ToLower(b.addr))
+	return b.discovered || b.sighting.list.has(strings.ToLower(b.addr))
 }
 
 // version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.

@@ -72,12 +72,13 @@ func (c *Cluster) noteApplying(cn *conn) {
 // isOmitted reports whether the lister's list lacks the broker on cn. The caller holds c.mu.
 func (c *Cluster) isOmitted(cn *conn) bool { return c.lister != nil && c.lister.list.omits(cn) }
 
-// mayBeReplaced reports whether all of b's connections were omitted and are listed again, so that the pool must reconnect.
-// The caller holds c.mu.
+// mayBeReplaced reports whether the pool must reconnect to b, to see where the address leads now. That is so if all its
+// connections were omitted and are listed again, and while the bootstrap addresses are mixed. The caller holds c.mu.
 func (c *Cluster) mayBeReplaced(b *broker, now instant) bool {
 	mustStay := func(cn *conn) bool { return !cn.wasOmitted || c.isOmitted(cn) }
 	isOldEnough := func(cn *conn) bool { return now.Sub(cn.opened) >= reconnectPause }
-	return !slices.ContainsFunc(b.conns, mustStay) && slices.ContainsFunc(b.conns, isOldEnough)
+	isInDoubt := !slices.ContainsFunc(b.conns, mustStay) || b.bootstrap && c.Mixed() != nil
+	return isInDoubt && slices.ContainsFunc(b.conns, isOldEnough)
 }
 
 // surveyLists forgets a lister that has been closed, once the connections that it had omitted have ended too. Until then,

@@ -134,7 +134,7 @@ func (c *Cluster) surveyOffsets(now instant) {
 		patience = floorOutlasts
 	}
 	switch isInDoubt := unfamiliar != nil && f.leader.progress.isBelow(f.floor); {
-	case c.IsMixed(): // the offsets of two clusters can't be compared
+	case c.Mixed() != nil: // the offsets of two clusters can't be compared
 		*f = newFrontier(now)
 	case !isInDoubt:
 	case unfamiliar.progress.streak > 0 || c.hasSecondOpinion(): // it isn't just one stale broker

@@ -74,39 +74,51 @@ func (i *identity) forget() {
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify returns the broker list of a Metadata response, or an error if it comes from another cluster (see
-// [identity.require]). It also records which cluster is at the connection's address.
-func (c *Cluster) verify(cn *kafkaconn.Conn, resp *kafkawire.MetadataResponse) (*sharedList, error) {
-	list := c.shareList(resp)
-	c.sawCluster(cn.Addr(), resp, list)
-	return list, c.id.require(cn, resp)
+// get returns the id of our cluster, or "" if the pool knows none.
+func (i *identity) get() string {
+	if id := i.id.Load(); id != nil {
+		return *id
+	}
+	return ""
 }
 
 // require returns an error and marks the connection as broken if the Metadata response comes from another cluster.
 func (i *identity) require(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
-	known := i.id.Load()
-	if !isForeign(resp, known) {
+	known := i.get()
+	if !isForeign(resp.ClusterID, known) {
 		return nil
 	}
 	return c.Break(Unreachable, "Metadata",
-		fmt.Errorf("%w, %q and not %q; check whether another cluster has taken over this address", errOtherCluster, Excerpt(resp.ClusterID), Excerpt(*known)))
+		fmt.Errorf("%w, %q and not %q; check whether another cluster has taken over this address", errOtherCluster, Excerpt(resp.ClusterID), Excerpt(known)))
 }
 
-// isForeign reports whether resp comes from a cluster other than the known one, which may be nil.
-func isForeign(resp *kafkawire.MetadataResponse, known *string) bool {
-	return known != nil && resp.ClusterID != "" && resp.ClusterID != *known
-}
+// isForeign reports whether id is that of a cluster other than the known one. Either may be "".
+func isForeign(id, known string) bool { return known != "" && id != "" && id != known }
 
 // checkNew verifies that a new connection leads to our cluster, and returns its broker list if it had to read one. Every
 // connection needs this, because the server at an address may change, and a load balancer may send each connection to a
 // different server.
-func (c *Cluster) checkNew(ctx context.Context, cn *kafkaconn.Conn) (*sharedList, error) {
-	if c.id.id.Load() == nil || cn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
+func (c *Cluster) checkNew(ctx context.Context, b *broker, cn *kafkaconn.Conn) (*sharedList, error) {
+	if c.id.get() == "" || cn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
 		return nil, nil
 	}
-	resp, err := cn.Brokers(ctx)
-	if err != nil {
-		return nil, err
+	return c.sight(ctx, b, cn)
+}
+
+// sight asks a new connection to b for its cluster id and broker list, and records them. It returns the list, or an error
+// if the connection leads to another cluster.
+func (c *Cluster) sight(ctx context.Context, b *broker, cn *kafkaconn.Conn) (*sharedList, error) {
+	resp := new(kafkawire.MetadataResponse)
+	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata
+		var err error
+		if resp, err = cn.Brokers(ctx); err != nil {
+			return nil, err
+		}
 	}
-	return c.verify(cn, resp)
+	list := c.shareList(resp)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.noteSighting(b, resp, list)
+	return list, c.id.require(cn, resp)
 }

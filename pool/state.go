@@ -23,6 +23,7 @@ type Cluster struct {
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	outdated       atomic.Pointer[[]string]         // the result of Outdated; written under mu
 	standsStill    atomic.Bool                      // the result of StandsStill; written under mu
+	isChecked      atomic.Bool                      // the result of IsChecked
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -72,6 +73,9 @@ type Cluster struct {
 	hasDoubts        bool  // some address is behind or outdated
 	isSearching      bool  // a search of evidence_search.go is running
 
+	addressChangedAt instant // when a bootstrap address last began to lead to a cluster, except in its first sighting
+
+	firstCheck     *check // the CheckBootstrap that the first lookups wait for; nil until it begins
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
 	comparison     comparison

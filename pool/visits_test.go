@@ -154,11 +154,14 @@ func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *test
 			require.Contains(t, requireOnlyProblem(t, m.Cluster, MixedClusters).Message, `("id-west" at a:9092), but results come from "id-east" until coordsvc restarts`)
 			require.Equal(t, []string{"a"}, m.down())
 
-			m.point("a", refusesAddr) // while the address is down, the pool remembers the cluster that it last led to
-			time.Sleep(3 * oneRound)
-			requireOnlyProblem(t, m.Cluster, MixedClusters)
+			m.point("a", refusesAddr) // a new process would not find the other cluster either
+			time.Sleep(oneRound)
+			require.Empty(t, m.AddressProblems())
 
 			m.point("a", westAddr)
+			time.Sleep(oneRound)
+			requireOnlyProblem(t, m.Cluster, MixedClusters)
+
 			end(m)
 			time.Sleep(oneRound)
 			require.Empty(t, m.AddressProblems())

@@ -14,11 +14,9 @@ import (
 // findTrusted looks up the keys, and fails all of them if the bootstrap addresses lead to several clusters. Each batch
 // checks its own broker, see [batch.received].
 func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]Result, error) {
-	find := f.findFirst
-	select {
-	case <-f.checked:
-		find = f.byPartition.find // calls findEach for the keys that must be sent
-	default:
+	find := f.byPartition.find // calls findEach for the keys that must be sent
+	if !f.cluster.IsChecked() {
+		find = f.findFirst
 	}
 	results, err := find(ctx, p, keys)
 
@@ -40,7 +38,13 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 		return results, err
 	}
 
-	f.awaitBootstrapCheck(ctx)
+	waiting := ctx
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, time.Until(deadline)*3/4) // the rest is for repeating the lookup
+		defer cancel()
+	}
+	f.cluster.AwaitFirstCheck(waiting)
 	return f.repeatDoubted(ctx, p, results, began)
 }
 
@@ -72,44 +76,15 @@ func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result
 	return results, err
 }
 
-// awaitBootstrapCheck lets the pool notice that the bootstrap addresses lead to different clusters, or that a broker is
-// cut off from the controllers. The check runs once for all calls, so a call that can't wait doesn't end it for the others.
-func (f *Finder) awaitBootstrapCheck(ctx context.Context) {
-	f.startCheck.Do(func() { go f.checkBootstrap() })
-
-	var outOfTime <-chan time.Time
-	if deadline, ok := ctx.Deadline(); ok {
-		outOfTime = time.After(time.Until(deadline) * 3 / 4) // the rest is for repeating the lookup
-	}
-	select {
-	case <-f.checked:
-	case <-outOfTime:
-	case <-ctx.Done():
-	}
-}
-
-// checkBootstrap runs the pool's check, and then closes f.checked. The pool gives up on a silent address by itself, so the
-// limit here is for a broker that returns coordinators but no Metadata. Closing the Finder doesn't end the check, or the
-// waiting calls would return unchecked results. Closing the cluster does.
-func (f *Finder) checkBootstrap() {
-	defer close(f.checked)
-
-	const steps = 16 // the longest check has about this many requests in a row, each about as quick as a dial
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second+steps*f.cluster.DialTime())
-	defer cancel()
-	f.cluster.CheckBootstrap(ctx)
-}
-
 // MixedFailure returns the error of all lookups while the bootstrap addresses lead to several clusters, and otherwise nil.
 func (f *Finder) MixedFailure() *LookupError {
-	for _, problem := range f.cluster.AddressProblems() {
-		if problem.Kind == pool.MixedClusters && !problem.Moved {
-			e := Failure(ReasonMixedClusters, problem.Error())
-			e.Happened, e.Do = "", "" // the problem has the cause and the advice
-			return e
-		}
+	problem := f.cluster.Mixed()
+	if problem == nil {
+		return nil
 	}
-	return nil
+	e := Failure(ReasonMixedClusters, problem.Error())
+	e.Happened, e.Do = "", "" // the problem has the cause and the advice
+	return e
 }
 
 // OutdatedFailure returns the error that replaces a lease's coordinators if its broker has outdated metadata, and otherwise

@@ -50,7 +50,7 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, extra
 			case stopping.Load():
 				writeJSON(w, http.StatusServiceUnavailable, []byte(`{"status":"not ready","cause":"this instance is stopping"}`+"\n"))
 			case !ready():
-				writeJSON(w, http.StatusServiceUnavailable, []byte(`{"status":"not ready","cause":"`+broker+` has answered a request recently: GET `+where+` on the REST port says why"}`+"\n"))
+				writeJSON(w, http.StatusServiceUnavailable, []byte(`{"status":"not ready","cause":"`+broker+` has answered a request recently, or the bootstrap addresses lead to several clusters: GET `+where+` on the REST port says why"}`+"\n"))
 			default:
 				writeJSON(w, http.StatusOK, []byte(`{"status":"ready"}`+"\n"))
 			}
