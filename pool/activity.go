@@ -30,12 +30,6 @@ type activity struct {
 	dnsBeforeConnecting atomicOf[time.Duration] // the value of resolving.Total at connectingAt
 }
 
-// separateActivity returns an activity that belongs to no broker. It is for the short-lived connections that only check
-// an address, whose responses must affect neither [Cluster.Ready] nor a broker's health.
-func (c *Cluster) separateActivity() *activity {
-	return &activity{clock: c.clock, clusterServedAt: new(atomicOf[instant]), requests: &c.count.requests}
-}
-
 // Begin notes the start of an exchange, which sends one or more requests on a connection and reads their responses. Begin
 // and the exported methods below implement [kafkaconn.Observer].
 func (a *activity) Begin() {

@@ -37,7 +37,7 @@ const (
 // return broker lists with no address in common. [Cluster.mu] guards the fields.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
-	first     *check    // the first comparison of these addresses; callers do not wait for repeats
+	first     *task     // the first comparison of these addresses; callers do not wait for repeats
 	running   bool
 	due       instant
 	problem   *AddressProblem
@@ -68,7 +68,7 @@ func (c *Cluster) awaitBrokerLists(ctx context.Context) {
 // checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. It returns the check
 // that runs the first comparison of these addresses, never a repeat, so that the caller can wait for it. It returns nil if
 // there is no such check. The caller holds c.mu.
-func (c *Cluster) checkBrokerLists() *check {
+func (c *Cluster) checkBrokerLists() *task {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
 		return m.first
@@ -85,7 +85,7 @@ func (c *Cluster) checkBrokerLists() *check {
 	}
 
 	if known := slices.Equal(suspects, m.addresses); !known || c.clock.now() > m.due {
-		k := c.beginCheck(func(*check) { c.compare(suspects) })
+		k := c.beginTask(func(*task) { c.compare(suspects) })
 		m.running = true
 		if !known {
 			m.addresses, m.first = suspects, k

@@ -196,17 +196,10 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 		return nil
 	}
 
-	cn, _ := c.dialNow(ctx, b) // dialNow has recorded the error
-	return cn
-}
-
-// dialNow opens an extra connection without waiting for the broker's dial backoff to end. The connection doesn't count
-// toward MaxConnectionsPerBroker. A failed dial counts against the broker's health, unless ctx has ended.
-func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
-	cn, err := c.connect(ctx, b)
-	if err != nil && ctx.Err() != nil {
-		return nil, err
+	cn, err := c.connect(ctx, b, c.sightIfPinned)
+	if err != nil && ctx.Err() != nil { // a canceled dial says nothing about the broker
+		return nil
 	}
 	c.count.dial(err)
 	if err != nil {
@@ -215,7 +208,7 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 		c.dialFailed(b, err, c.clock.now())
 		c.noteStall(b, opened, err)
 	}
-	return cn, err
+	return cn
 }
 
 // replace swaps the dead connection inside cn for the working one in fresh. It updates cn in place, because a lease still

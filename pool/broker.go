@@ -33,7 +33,6 @@ type broker struct {
 	log      *slog.Logger
 	logRate  lograte.Limiter
 	dialer   *kafkaconn.Dialer
-	visitor  *kafkaconn.Dialer // opens the test connections of visits.go; only a bootstrap address has this dialer
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials

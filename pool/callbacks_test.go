@@ -83,7 +83,7 @@ func TestPanicWhileConnectingIsAnErrorAndLeavesNoSocketOpen(t *testing.T) {
 				synctest.Wait()
 				require.Zero(t, stub.Open())
 
-				requireKind(t, c.Visit(t.Context(), 0, stub.Addr()), Unreachable, "panic: broken")
+				requireKind(t, c.ConfirmRunning(t.Context(), 0, stub.Addr()), Unreachable, "panic: broken")
 			})
 		})
 	}

@@ -17,7 +17,7 @@ const warnOfCertificateEvery = 10 * time.Minute
 // A handshake is a connection attempt whose only purpose is to check a broker's certificate. Concurrent calls of
 // [Cluster.CheckCertificates] wait for the same attempt.
 type handshake struct {
-	*check
+	*task
 
 	err error // guarded by Cluster.mu
 }
@@ -58,7 +58,7 @@ func (c *Cluster) beginHandshakes() map[int32]*handshake {
 		}
 
 		if b.handshake == nil {
-			b.handshake = &handshake{check: c.beginCheck(func(*check) { c.runHandshake(b) })}
+			b.handshake = &handshake{task: c.beginTask(func(*task) { c.runHandshake(b) })}
 		}
 		handshakes[b.node.Load()] = b.handshake
 	}
@@ -67,7 +67,7 @@ func (c *Cluster) beginHandshakes() map[int32]*handshake {
 }
 
 func (c *Cluster) runHandshake(b *broker) {
-	cn, err := c.dialNow(b.base, b)
+	cn, err := c.openTest(b.base, b)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,9 +76,11 @@ func (c *Cluster) runHandshake(b *broker) {
 	b.handshake = nil
 
 	if err == nil {
-		b.dialSucceeded(cn)
+		b.recovered = true
+		b.health.dialSucceeded(cn.accepted)
 		cn.Close()
-		c.count.closed[closedIdle].Add(1)
+	} else if kafkaconn.FailedVerification(err) {
+		c.dialFailed(b, err, c.clock.now())
 	}
 }
 

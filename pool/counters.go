@@ -26,7 +26,7 @@ var closeReasonNames = [closeReasons]string{
 	closedBroken:   "broken",   // an exchange failed or was canceled, or the connection went silent (see alive.go)
 	closedReset:    "reset",    // another connection or its SASL session was lost, or the address may lead to another broker now
 	closedByBroker: "stale",    // the broker closed it while it was idle
-	closedIdle:     "idle",     // it was idle for MaxIdleTime, or was opened only to check a certificate
+	closedIdle:     "idle",     // it was idle for MaxIdleTime
 	closedLifetime: "lifetime", // it reached its maximum age, which is at most MaxLifetime
 	closedSession:  "session",  // the re-authentication failed or came too late, or [Lease.Retire] was called
 	closedRemoved:  "removed",  // the broker left the cluster, or the pool started over from the bootstrap addresses

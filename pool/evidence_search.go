@@ -1,7 +1,6 @@
 package pool
 
 import (
-	"context"
 	"slices"
 	"time"
 )
@@ -71,7 +70,8 @@ func (c *Cluster) mayHideBrokers() []*broker {
 func (c *Cluster) search(addresses []*broker) {
 	for i := range searchDials {
 		b := addresses[i%len(addresses)]
-		if cn := c.openForSearch(b); cn != nil && c.keepIfAhead(b, cn) {
+		b.dialer.PreferNext()
+		if cn, err := c.openTest(b.base, b); err == nil && c.keepIfAhead(b, cn) {
 			break
 		}
 	}
@@ -80,19 +80,6 @@ func (c *Cluster) search(addresses []*broker) {
 	defer c.mu.Unlock()
 	c.isSearching = false
 	c.wake()
-}
-
-// openForSearch returns a new connection to b, or nil.
-func (c *Cluster) openForSearch(b *broker) *conn {
-	ctx, cancel := context.WithTimeout(b.base, offsetsInterval)
-	defer cancel()
-	if !c.mayLogIn(ctx, b) {
-		return nil
-	}
-
-	b.dialer.PreferNext()
-	cn, _ := c.connect(ctx, b) // the pool's own dials report errors
-	return cn
 }
 
 // keepIfAhead replaces b's connections with cn if its offset is the highest, and otherwise closes cn.

@@ -95,10 +95,12 @@ func (i *identity) require(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) 
 // isForeign reports whether id is that of a cluster other than the known one. Either may be "".
 func isForeign(id, known string) bool { return known != "" && id != "" && id != known }
 
-// checkNew verifies that a new connection leads to our cluster, and returns its broker list if it had to read one. Every
-// connection needs this, because the server at an address may change, and a load balancer may send each connection to a
-// different server.
-func (c *Cluster) checkNew(ctx context.Context, b *broker, cn *kafkaconn.Conn) (*sharedList, error) {
+// A verifier accepts a new connection to b, and returns its broker list if it has read one.
+type verifier func(ctx context.Context, b *broker, cn *kafkaconn.Conn) (*sharedList, error)
+
+// sightIfPinned is like [Cluster.sight], but saves the request if there is no cluster id to compare with. Every connection
+// needs it, because the server at an address may change, and a load balancer may choose another one each time.
+func (c *Cluster) sightIfPinned(ctx context.Context, b *broker, cn *kafkaconn.Conn) (*sharedList, error) {
 	if c.id.get() == "" || cn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
 		return nil, nil
 	}

@@ -75,9 +75,9 @@ type Cluster struct {
 
 	addressChangedAt instant // when a bootstrap address last began to lead to a cluster, except in its first sighting
 
-	firstCheck     *check // the CheckBootstrap that the first lookups wait for; nil until it begins
-	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
-	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
+	firstCheck     *task // the CheckBootstrap that the first lookups wait for; nil until it begins
+	bootstrapCheck *task // asks each bootstrap address for its cluster id; nil until it begins
+	brokerCheck    *task // asks the brokers for their ids; nil unless it is running
 	comparison     comparison
 }
 

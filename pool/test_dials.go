@@ -5,12 +5,25 @@ import (
 	"errors"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// The pool checks a bootstrap address with a short-lived connection, called a visit (visits.go). Repeating a refused login
-// on every visit could lock the account, so this file pauses the visits after a refusal. A refusal on an ordinary dial
-// pauses the visits too. Ordinary dials themselves have a separate backoff, in health.go.
+// A test connection only finds out where an address leads now, and no caller waits for it. Repeating a refused login for
+// that could lock the account, so this file pauses an address's test connections after any refusal there. Ordinary dials
+// have a separate backoff, in health.go.
+
+var errNoLogin = errors.New("the address has refused these credentials before")
+
+// openTest opens a test connection to b, and reads its broker list. It fails if the address leads to another cluster, and
+// with errNoLogin during the pause after a refused login. The caller closes the connection, or adds it to the pool.
+func (c *Cluster) openTest(ctx context.Context, b *broker) (cn *conn, err error) {
+	defer kafkaconn.Recover(b.addr, &err)
+	if !c.mayLogIn(ctx, b) {
+		return nil, errNoLogin
+	}
+	return c.connect(ctx, b, c.sight)
+}
 
 // If a bootstrap address refuses a login, the pool waits a while before its next check of that address with the same
 // credentials, because repeated failures can lock the account. The pause grows if the login keeps being refused.
@@ -43,8 +56,7 @@ type logins struct {
 	refusedByIssuer   bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause starts a pause after a refused login. During the pause, [Cluster.visit] logs in at this address only if the
-// password or token has changed (see [Cluster.mayLogIn]).
+// beginPause starts a pause after a refused login. See [Cluster.mayLogIn] for its effect.
 func (l *logins) beginPause(now instant) {
 	switch {
 	// Use the longest pause right away if a token endpoint, a KDC or AWS refused the credentials, or if no login at this
@@ -63,15 +75,15 @@ func (l *logins) beginPause(now instant) {
 	l.refusedUntil = now.Add(l.pause)
 }
 
-// noteLogin records the result of the SASL login on a new connection to b, and reports whether the login was refused. A
-// failure that may be temporary, such as an outage of the token endpoint, is not a refusal. The caller holds c.mu.
-func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (wasRefused bool) {
+// noteLogin records the result of the SASL login on a new connection to b. A failure that may be temporary, such as an
+// outage of the token endpoint, is not a refusal. The caller holds c.mu.
+func (c *Cluster) noteLogin(b *broker, err error) {
 	if c.cfg.SASL == nil {
-		return false
+		return
 	}
 	if err == nil || errors.Is(err, errOtherCluster) {
 		c.loginSucceeded(b)
-		return false
+		return
 	}
 
 	l := &b.logins
@@ -81,13 +93,12 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 
 	hasFailed := wasClosed || KindOf(err) == SASLFailed
 	if !hasFailed || mayBeRestart || IsLoginOutage(err) {
-		return false
+		return
 	}
 
-	l.refusedCredential = dialer.LastCredential()
+	l.refusedCredential = b.dialer.LastCredential()
 	l.refusedByIssuer = kafkaconn.LacksCredentials(err)
 	l.beginPause(c.clock.now())
-	return true
 }
 
 // loginSucceeded records a successful login at b. The pool can then resume the periodic checks that it had paused after a
@@ -108,9 +119,8 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	}
 }
 
-// mayLogIn reports whether [Cluster.visit] may try a SASL login at the bootstrap address b. After a refused
-// login, the pool pauses its visits to that address. During the pause, mayLogIn returns true only if the
-// password or token has changed.
+// mayLogIn reports whether [Cluster.openTest] may try a SASL login at b. During the pause after a refused login, it may
+// only if the password or token has changed.
 func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	c.mu.Lock()
 	last := b.logins
@@ -123,6 +133,8 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 		return false
 	}
 
+	ctx, cancel := dns.WithTimeout(ctx, connectSteps*c.cfg.DialTimeout)
+	defer cancel()
 	current, err := c.connections.Credential(ctx)
 	issuerRefuses := err != nil && !IsLoginOutage(err) && !IsOutOfFiles(err)
 	if issuerRefuses { // stop asking the issuer, because it can lock an account too
