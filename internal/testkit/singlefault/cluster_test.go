@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
 )
 
 const (
@@ -37,7 +38,7 @@ func (v *view) coordinator(key string) int32 { return v.leader(kafkatest.Partiti
 // A cluster is the brokers of one cell, and the network that leads to them.
 type cluster struct {
 	t            *testing.T
-	route        route
+	route        routes.Route
 	release      string
 	size         int32 // the number of brokers at the start
 	usesSASL     bool
@@ -75,7 +76,7 @@ func newCluster(t *testing.T, cell cell, random *rand.Rand) *cluster {
 		c.size = int32(*brokers)
 	}
 
-	c.network.SetSilent(blockedAddr, c.route.hangs)
+	c.network.SetSilent(blockedAddr, c.route.Hangs)
 	for i := range c.size {
 		c.start(i+1, c.release)
 	}
@@ -148,7 +149,7 @@ func (c *cluster) machineAt(addr string) *machine {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if addr == balancerAddr {
+	if addr == routes.BalancerAddr {
 		for {
 			if m := c.machines[1+c.random.Int32N(int32(len(c.machines)))]; !m.isDown.Load() {
 				return m
@@ -156,7 +157,7 @@ func (c *cluster) machineAt(addr string) *machine {
 		}
 	}
 
-	node, isReachable := c.route.leadsTo(addr)
+	node, isReachable := c.route.LeadsTo(addr)
 	if !isReachable {
 		return nil
 	}

@@ -1,7 +1,7 @@
 // Package singlefault checks that lookups survive each fault of a single broker, on each route from coordsvc to the
 // cluster, within the limits that the manual names. It runs the real service against stub brokers in simulated time.
+// Package routes has the routes.
 //
-//	routes_test.go       the ways in which coordsvc can reach the brokers
 //	faults_test.go       what can happen to a broker
 //	limits_test.go       the exceptions, each with the sentence of the manual that admits it
 //	cluster_test.go      the simulated cluster, which knows the true coordinators

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
 )
 
 // A limit is an exception that the manual admits. Don't add one just to make a cell pass: first show that the pool can't
@@ -62,9 +64,9 @@ func (c cell) allows(v violation) bool {
 
 // hasOnlyBalancer reports whether the healthy brokers can be reached only through a load balancer.
 func (c cell) hasOnlyBalancer() bool {
-	isAdvertisedAndHealthy := func(node int32) bool { return node != c.node && !c.route.isBlocked(node) }
-	usesAdvertised := !c.route.noDiscovery && slices.ContainsFunc(faultyNodes, isAdvertisedAndHealthy)
-	return slices.Equal(c.route.bootstrap, balancer) && !usesAdvertised
+	isAdvertisedAndHealthy := func(node int32) bool { return node != c.node && !c.route.IsBlocked(node) }
+	usesAdvertised := !c.route.NoDiscovery && slices.ContainsFunc(faultyNodes, isAdvertisedAndHealthy)
+	return slices.Contains(c.route.Bootstrap, routes.BalancerAddr) && !usesAdvertised
 }
 
 func TestManualAdmitsEveryLimit(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -114,5 +115,5 @@ func (v *view) fillCoordinators(resp *kafkawire.FindCoordinatorResponse, keys []
 }
 
 func metadataOf(node int32) kafkawire.MetadataBroker {
-	return kafkawire.MetadataBroker{NodeID: node, Host: advertisedHost(node), Port: 9092}
+	return kafkawire.MetadataBroker{NodeID: node, Host: routes.AdvertisedHost(node), Port: 9092}
 }

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
@@ -49,7 +50,7 @@ var faultyNodes = []int32{1, 2, 3}
 
 // A cell is one combination to test.
 type cell struct {
-	route   route
+	route   routes.Route
 	fault   fault
 	release string
 	load    load
@@ -63,7 +64,7 @@ func (c cell) String() string {
 	if c.isEarly {
 		fault += " early"
 	}
-	return fmt.Sprintf("%s/%s/%s/%s/broker %d", c.route.name, fault, c.release, c.load.name, c.node)
+	return fmt.Sprintf("%s/%s/%s/%s/broker %d", c.route.Name, fault, c.release, c.load.name, c.node)
 }
 
 func (c cell) hasFault(names ...string) bool { return slices.Contains(names, c.fault.name) }
@@ -81,7 +82,7 @@ func (c cell) isInSample() bool {
 func allCells() []cell {
 	random := rand.New(rand.NewPCG(*seed, 0))
 	var cells []cell
-	for _, r := range routes {
+	for _, r := range routes.All {
 		for _, f := range faults {
 			for _, release := range []string{withKRaft, withZooKeeper} {
 				for _, l := range []load{steady, rare, bulk} {
