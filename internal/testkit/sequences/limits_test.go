@@ -1,0 +1,119 @@
+package sequences
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// unluckyDials is how many connections in a row must lead to a faulty broker before a search may give up.
+const unluckyDials = 4
+
+// A limit excuses violations that no client can avoid. Don't add one just to make a seed pass: first show that the
+// brokers' responses would be the same in a world in which coordsvc is right.
+type limit struct {
+	reason    string
+	allows    []violation
+	appliesTo func(*trial, finding) bool
+}
+
+var limits = []limit{
+	{
+		reason:    "ZooKeeper has no offsets, and the broker lists don't give this broker away",
+		allows:    []violation{oldCoordinator},
+		appliesTo: needsOffsetsWithZooKeeper,
+	},
+	{
+		reason:    "the load balancer has just chosen a frozen broker",
+		allows:    []violation{failedLookup, worseThanNew, missedMixed},
+		appliesTo: hasMetFrozenBroker,
+	},
+	{
+		reason:    "the load balancer keeps choosing a faulty broker",
+		allows:    []violation{failedLookup, oldCoordinator, needlessWarning},
+		appliesTo: hasHadBadLuck,
+	},
+	{
+		reason:    "without idle records, nothing suggests that the same address also leads to a broker that is ahead",
+		allows:    []violation{oldCoordinator},
+		appliesTo: hasNoReasonToSearch,
+	},
+	{
+		reason:    "behind a load balancer, a lower offset that stands still looks like a stale broker",
+		allows:    []violation{failedLookup},
+		appliesTo: looksStaleAfterGoingBack,
+	},
+	{
+		reason:    "changes that began with the cluster and never paused look like idle records",
+		allows:    []violation{needlessWarning},
+		appliesTo: hasMimickedIdleRecords,
+	},
+}
+
+// excuseFor returns the reason of a limit that allows f, or "". The caller holds [world.mu].
+func (r *trial) excuseFor(f finding) string {
+	for _, l := range limits {
+		if slices.Contains(l.allows, f.violation) && l.appliesTo(r, f) {
+			return l.reason
+		}
+	}
+	return ""
+}
+
+func (r *trial) hidesHealthyBrokersFrom(p *process) bool {
+	return r.situationOf(p).hidesHealthyBrokers(p)
+}
+
+func needsOffsetsWithZooKeeper(r *trial, f finding) bool {
+	from := f.source.link.machine
+	isStillListed := slices.Contains(from.cluster.truth.brokers, from.node)
+	return r.release == withZooKeeper && (isStillListed || r.hidesHealthyBrokersFrom(f.call.process))
+}
+
+func hasMetFrozenBroker(r *trial, f finding) bool {
+	const requestTimeouts = 20 * time.Second // one for the handshake, and a margin for the pause after it
+	isFrozen := func(l *link) bool { return l.machine.condition == frozen }
+	needsBalancer := f.violation == missedMixed || r.hidesHealthyBrokersFrom(f.call.process)
+	return needsBalancer && slices.ContainsFunc(balancedLinks(f.call, requestTimeouts), isFrozen)
+}
+
+func hasHadBadLuck(r *trial, f finding) bool {
+	inARow := 0
+	for _, l := range balancedLinks(f.call, settleTime) {
+		inARow++
+		if l.wasHealthy {
+			inARow = 0
+		}
+		if inARow == unluckyDials {
+			return r.hidesHealthyBrokersFrom(f.call.process)
+		}
+	}
+	return false
+}
+
+// balancedLinks returns the connections that the process opened through the load balancer, during or shortly before a call.
+func balancedLinks(c call, before time.Duration) []*link {
+	return filter(c.process.links, func(l *link) bool {
+		isRecent := c.began.Sub(l.opened) < before && !l.opened.After(c.ended)
+		return l.addr == routes.BalancerAddr && isRecent
+	})
+}
+
+func hasNoReasonToSearch(r *trial, f finding) bool {
+	return !f.source.link.machine.cluster.hasIdleRecords && r.hidesHealthyBrokersFrom(f.call.process)
+}
+
+func looksStaleAfterGoingBack(r *trial, f finding) bool {
+	isOutdated := f.call.reason == service.ReasonMetadataOutdated
+	standsStillBelow := r.hasGoneBack && !r.first.offsetGrows()
+	return isOutdated && standsStillBelow && r.hidesHealthyBrokersFrom(f.call.process)
+}
+
+func hasMimickedIdleRecords(_ *trial, f finding) bool {
+	c := f.source.link.machine.cluster
+	hasKeptChanging := !c.hasPaused && c.lastChange.Sub(c.began) > longPause
+	return !c.hasIdleRecords && hasKeptChanging && strings.Contains(f.call.warning, standstillWarning)
+}

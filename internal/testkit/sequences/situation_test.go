@@ -1,0 +1,117 @@
+package sequences
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/routes"
+)
+
+// keptAfter is the age at which a connection is one that the process keeps, and not one that only tests an address.
+const keptAfter = 10 * time.Second
+
+// A path is an address, and a responding machine that a process can reach there.
+type path struct {
+	addr    string
+	machine *machine
+}
+
+func (p path) isHealthy() bool { return p.machine.isHealthy() }
+
+// A situation is what a process can reach, according to the world's true state.
+type situation struct {
+	// paths lead to the machines that the process is expected to find.
+	paths []path
+	// isMixed is set if the bootstrap addresses lead to two clusters that respond.
+	isMixed bool
+	// hasMoved is set if the process's own cluster still responds, but the bootstrap addresses lead only to another one.
+	hasMoved bool
+}
+
+// situationOf returns the situation of p. The caller holds w.mu.
+func (w *world) situationOf(p *process) situation {
+	listed := w.pathsAt(w.bootstrapAddrs())
+	s := situation{paths: listed, isMixed: len(clustersOf(listed)) > 1}
+	if w.route.NoDiscovery {
+		return s
+	}
+
+	kept := keptPaths(p)
+	isUnlisted := func(c *cluster) bool { return !slices.Contains(clustersOf(listed), c) }
+	s.hasMoved = len(listed) > 0 && slices.ContainsFunc(clustersOf(kept), isUnlisted)
+	if s.hasMoved {
+		s.paths = filter(kept, func(p path) bool { return isUnlisted(p.machine.cluster) })
+	} else {
+		s.paths = slices.Concat(listed, kept)
+	}
+	s.paths = append(s.paths, w.discoveredFrom(s.paths)...)
+	return s
+}
+
+func (s situation) hasTwoClusters() bool { return s.isMixed || s.hasMoved }
+
+func (s situation) reachesHealthyBroker() bool { return slices.ContainsFunc(s.paths, path.isHealthy) }
+
+// hidesHealthyBrokers reports whether no healthy broker has an address of its own. They are all behind the load
+// balancer, or behind the address at which the process is still connected to a replaced machine.
+func (s situation) hidesHealthyBrokers(p *process) bool {
+	for _, healthy := range filter(s.paths, path.isHealthy) {
+		leadsToOldMachine := func(l *link) bool { return l.works() && l.addr == healthy.addr && l.machine != healthy.machine }
+		if healthy.addr != routes.BalancerAddr && !slices.ContainsFunc(p.links, leadsToOldMachine) {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *world) pathsAt(addrs []string) []path {
+	var paths []path
+	for _, addr := range addrs {
+		for _, m := range filter(w.machinesAt(addr), (*machine).responds) {
+			paths = append(paths, path{addr: addr, machine: m})
+		}
+	}
+	return paths
+}
+
+func keptPaths(p *process) []path {
+	var paths []path
+	for _, l := range p.links {
+		if l.works() && time.Since(l.opened) > keptAfter {
+			paths = append(paths, path{addr: l.addr, machine: l.machine})
+		}
+	}
+	return paths
+}
+
+// discoveredFrom returns the paths to the brokers that the machines at the known paths list in Metadata.
+func (w *world) discoveredFrom(known []path) []path {
+	var paths []path
+	for _, c := range clustersOf(known) {
+		var addrs []string
+		for _, p := range filter(known, func(p path) bool { return p.machine.cluster == c }) {
+			for _, node := range p.machine.view().brokers {
+				addrs = append(addrs, w.advertisedAddr(c, node))
+			}
+		}
+		slices.Sort(addrs)
+		found := w.pathsAt(slices.Compact(addrs))
+		paths = append(paths, filter(found, func(p path) bool { return p.machine.cluster == c })...)
+	}
+	return paths
+}
+
+// advertisedAddr returns the address that coordsvc dials for a broker that it has discovered.
+func (w *world) advertisedAddr(c *cluster, node int32) string {
+	return w.dialedAddr(c.host(node) + ":9092")
+}
+
+func clustersOf(paths []path) []*cluster {
+	var clusters []*cluster
+	for _, p := range paths {
+		if !slices.Contains(clusters, p.machine.cluster) {
+			clusters = append(clusters, p.machine.cluster)
+		}
+	}
+	return clusters
+}
