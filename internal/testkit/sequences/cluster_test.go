@@ -45,10 +45,11 @@ type cluster struct {
 	hasQuorum bool
 	machines  []*machine // the machine that has each broker's names, by node id minus 1
 
-	began      time.Time
-	lastChange time.Time     // idle records don't count
-	hasPaused  bool          // a longPause has passed before a change
-	watchedFor time.Duration // how long the running service has seen the cluster work, since it last lost contact
+	hasGoneBack bool // the cluster has taken over from one with the same id and a higher offset
+	began       time.Time
+	lastChange  time.Time     // idle records don't count
+	hasPaused   bool          // a longPause has passed before a change
+	watchedFor  time.Duration // how long the running service has seen the cluster work, since it last lost contact
 }
 
 func (c *cluster) machine(node int32) *machine { return c.machines[node-1] }

@@ -246,9 +246,10 @@ func (w *world) restartCluster(config clusterConfig, how string) {
 }
 
 func (w *world) takeOver(config clusterConfig) {
-	w.hasGoneBack = w.hasGoneBack || config.id == w.first.id
-	w.hasLostTouch = true
+	hasSameID := config.id == w.first.id
 	w.first = w.startCluster(config)
+	w.first.hasGoneBack = hasSameID
+	w.hasLostTouch = true
 }
 
 func switchToYoungerCluster(w *world) bool {
@@ -281,6 +282,9 @@ func (w *world) hasSecondCluster() bool { return w.second != nil && w.second.mac
 
 func divertToSecondCluster(w *world) bool {
 	addr := w.drawBootstrapAddr()
+	if w.hasSecondCluster() && w.diversions[addr] == toSecond {
+		return false
+	}
 	if !w.hasSecondCluster() {
 		w.second = w.startCluster(clusterConfig{
 			id:             fmt.Sprint("second-", len(w.machines)),

@@ -63,20 +63,36 @@ func (r *trial) excuseFor(f finding) string {
 	return ""
 }
 
-func (r *trial) hidesHealthyBrokersFrom(p *process) bool {
-	return r.situationOf(p).hidesHealthyBrokers(p)
+// healthyPaths returns the paths to the healthy brokers. For a finding about a result, only its own cluster counts.
+func (r *trial) healthyPaths(f finding) []path {
+	return filter(r.situationOf(f.call.process).paths, func(p path) bool {
+		isSameCluster := f.source == nil || f.source.link.machine.cluster == p.machine.cluster
+		return isSameCluster && p.isHealthy()
+	})
+}
+
+// hidesHealthyBrokers reports whether no healthy broker has an address of its own. They are all behind the load
+// balancer, or behind an address at which the process is still connected to a replaced machine.
+func (r *trial) hidesHealthyBrokers(f finding) bool {
+	for _, healthy := range r.healthyPaths(f) {
+		leadsToOldMachine := func(l *link) bool { return l.works() && l.addr == healthy.addr && l.machine != healthy.machine }
+		if healthy.addr != routes.BalancerAddr && !slices.ContainsFunc(f.call.process.links, leadsToOldMachine) {
+			return false
+		}
+	}
+	return true
 }
 
 func needsOffsetsWithZooKeeper(r *trial, f finding) bool {
 	from := f.source.link.machine
 	isStillListed := slices.Contains(from.cluster.truth.brokers, from.node)
-	return r.release == withZooKeeper && (isStillListed || r.hidesHealthyBrokersFrom(f.call.process))
+	return r.release == withZooKeeper && (isStillListed || r.hidesHealthyBrokers(f))
 }
 
 func hasMetFrozenBroker(r *trial, f finding) bool {
 	const requestTimeouts = 20 * time.Second // one for the handshake, and a margin for the pause after it
 	isFrozen := func(l *link) bool { return l.machine.condition == frozen }
-	needsBalancer := f.violation == missedMixed || r.hidesHealthyBrokersFrom(f.call.process)
+	needsBalancer := f.violation == missedMixed || r.hidesHealthyBrokers(f)
 	return needsBalancer && slices.ContainsFunc(balancedLinks(f.call, requestTimeouts), isFrozen)
 }
 
@@ -88,7 +104,7 @@ func hasHadBadLuck(r *trial, f finding) bool {
 			inARow = 0
 		}
 		if inARow == unluckyDials {
-			return r.hidesHealthyBrokersFrom(f.call.process)
+			return r.hidesHealthyBrokers(f)
 		}
 	}
 	return false
@@ -103,13 +119,23 @@ func balancedLinks(c call, before time.Duration) []*link {
 }
 
 func hasNoReasonToSearch(r *trial, f finding) bool {
-	return !f.source.link.machine.cluster.hasIdleRecords && r.hidesHealthyBrokersFrom(f.call.process)
+	return !f.source.link.machine.cluster.hasIdleRecords && r.hidesHealthyBrokers(f)
 }
 
 func looksStaleAfterGoingBack(r *trial, f finding) bool {
 	isOutdated := f.call.reason == service.ReasonMetadataOutdated
-	standsStillBelow := r.hasGoneBack && !r.first.offsetGrows()
-	return isOutdated && standsStillBelow && r.hidesHealthyBrokersFrom(f.call.process)
+	if !isOutdated || !r.first.hasGoneBack {
+		return false
+	}
+	if !r.first.hasIdleRecords {
+		return r.hidesHealthyBrokers(f)
+	}
+
+	// A client can't tell an alias from a load balancer, if no other address confirms the lower offset.
+	paths := r.healthyPaths(f)
+	isOneAlias := len(paths) == 1 && paths[0].addr == routes.AliasAddr(paths[0].machine.node) && !r.route.IsMapped
+	hasHardlyGrown := !r.first.hasQuorum && r.first.watchedFor < longPause
+	return hasHardlyGrown && (isOneAlias || r.hidesHealthyBrokers(f))
 }
 
 func hasMimickedIdleRecords(_ *trial, f finding) bool {

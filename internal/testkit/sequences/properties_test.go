@@ -39,7 +39,8 @@ const (
 	ignoredEvidence violation = "old coordinator although a connection had shown a higher offset"
 	needlessWarning violation = "warning without a cause"
 	missedWarning   violation = "no warning of the lost quorum"
-	falseAccusation violation = "broker called outdated although all offsets grow"
+	falseOutdated   violation = "METADATA_OUTDATED although all offsets grow"
+	falseStaleLog   violation = "log calls a broker stale although all offsets grow"
 )
 
 // A finding is one case of a violation.
@@ -211,13 +212,13 @@ func (r *trial) isEvidence(told response, c call, source *response) bool {
 // checkCallUnderLoad checks a call at any moment of the sequence. It may fail, but not by blaming a working broker.
 func (r *trial) checkCallUnderLoad(c call) {
 	if c.reason == service.ReasonMetadataOutdated && r.isAboveSuspicion(c.began) {
-		r.violate(falseAccusation, c, nil, c.failure())
+		r.violate(falseOutdated, c, nil, c.failure())
 	}
 }
 
 func (r *trial) checkLogLine(line string) {
 	if strings.Contains(line, staleMessage) && r.isAboveSuspicion(time.Now()) {
-		r.violate(falseAccusation, call{process: r.running, began: time.Now()}, nil, line)
+		r.violate(falseStaleLog, call{process: r.running, began: time.Now()}, nil, line)
 	}
 }
 

@@ -52,6 +52,9 @@ func drawSetup(random *rand.Rand) setup {
 		hasIdleRecords: !oneIn(random, 3),
 		load:           pick(random, steady, steady, rare, rare, bulk),
 	}
+	if s.route.NoDiscovery && oneIn(random, 2) { // the service then has no second address to compare with
+		s.route.Bootstrap = s.route.Bootstrap[:1]
+	}
 	if oneIn(random, 3) {
 		position := pick(random, 0, len(s.route.Bootstrap))
 		s.route.Bootstrap = slices.Insert(slices.Clone(s.route.Bootstrap), position, spareAddr)

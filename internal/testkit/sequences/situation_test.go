@@ -3,8 +3,6 @@ package sequences
 import (
 	"slices"
 	"time"
-
-	"github.com/coordsvc/coordsvc/internal/testkit/routes"
 )
 
 // keptAfter is the age at which a connection is one that the process keeps, and not one that only tests an address.
@@ -51,18 +49,6 @@ func (w *world) situationOf(p *process) situation {
 func (s situation) hasTwoClusters() bool { return s.isMixed || s.hasMoved }
 
 func (s situation) reachesHealthyBroker() bool { return slices.ContainsFunc(s.paths, path.isHealthy) }
-
-// hidesHealthyBrokers reports whether no healthy broker has an address of its own. They are all behind the load
-// balancer, or behind the address at which the process is still connected to a replaced machine.
-func (s situation) hidesHealthyBrokers(p *process) bool {
-	for _, healthy := range filter(s.paths, path.isHealthy) {
-		leadsToOldMachine := func(l *link) bool { return l.works() && l.addr == healthy.addr && l.machine != healthy.machine }
-		if healthy.addr != routes.BalancerAddr && !slices.ContainsFunc(p.links, leadsToOldMachine) {
-			return false
-		}
-	}
-	return true
-}
 
 func (w *world) pathsAt(addrs []string) []path {
 	var paths []path

@@ -35,7 +35,6 @@ type world struct {
 	accepted   map[string]*kafkatest.Conn // by the client's address
 
 	history       []string
-	hasGoneBack   bool      // a cluster with the same id and a lower offset has taken over
 	hasLostTouch  bool      // the running service has been without a working connection to the first cluster
 	lastSuspicion time.Time // when there last was a reason to call a broker outdated
 }
