@@ -118,11 +118,12 @@ func reasonOf(err error) service.Reason {
 	return service.ReasonInternal
 }
 
-// sourceOf returns the first response that could have given the result, or nil. The caller holds [world.mu].
+// sourceOf returns the last response that could have given the result, or nil. A repeated lookup may well name the same
+// coordinator. The caller holds [world.mu].
 func (c call) sourceOf(result *coordsvcv1.CoordinatorResult) *response {
 	key := result.GetKey()
-	for _, r := range c.process.lookups {
-		isForCall := !r.at.Before(c.began) && slices.Contains(r.keys, key)
+	for _, r := range slices.Backward(c.process.lookups) {
+		isForCall := !r.at.Before(c.began) && !r.at.After(c.ended) && slices.Contains(r.keys, key)
 		if isForCall && r.link.machine.cluster.host(r.view.coordinator(key)) == result.GetCoordinator().GetHost() {
 			return &r
 		}
