@@ -76,11 +76,12 @@ func (l *Lease) mayPingWithoutList() bool {
 }
 
 // needsList reports whether a response to ApiVersions would prove too little. A SASL listener answers that request without
-// a login (see [kafkaconn.Conn.Accepted]), and only a new list can clear a connection that was omitted.
+// a login (see [kafkaconn.Conn.Accepted]), it has no cluster id, and it can't clear a connection that was omitted.
 func (l *Lease) needsList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
-	return !l.conn.Accepted() || l.conn.wasOmitted
+	lacksList := l.conn.listedAt == longAgo && l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= withClusterID
+	return !l.conn.Accepted() || lacksList || l.conn.wasOmitted || l.cluster.isOmitted(l.conn)
 }
 
 // listBrokers fetches the broker list with the cheapest possible Metadata request, and checks the cluster id in the
@@ -234,7 +235,10 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.opened = fresh.opened
 	cn.expires = fresh.expires
 	cn.list = fresh.list
-	cn.wasOmitted = false
+	cn.listedAt = longAgo
+	if c.lister == cn {
+		c.lister = nil
+	}
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identifiedUntil = longAgo

@@ -24,10 +24,10 @@ const settleTime = 4 * tickWithin
 
 // evidence is what a broker has reported on one connection, and what follows from that. [Cluster.mu] guards it.
 type evidence struct {
-	progress progress    // see evidence_offsets.go
-	list     *sharedList // the brokers in the latest Metadata response, or nil; see evidence_lists.go
-	// wasOmitted is set if a newer list has lacked the broker, which has shown no sign of applying metadata since.
-	wasOmitted bool
+	progress   progress    // see evidence_offsets.go
+	list       *sharedList // the brokers in the latest Metadata response, or nil; see evidence_lists.go
+	listedAt   instant
+	wasOmitted bool // the lister has omitted the broker, which has shown no sign of applying metadata since
 
 	// [Cluster.judgeAddress] derives these fields, and nothing else sets them.
 	freshness    freshness
@@ -69,7 +69,9 @@ func (c *Cluster) DoubtedSince(t time.Time) (addrs []string) {
 func (c *Cluster) judge() {
 	now := c.clock.now()
 	c.surveyOffsets(now)
-	c.surveyLists()
+	if _, isOpen := c.open[c.lister]; !isOpen {
+		c.lister = nil
+	}
 
 	var addrs []string
 	hasDoubts := false
@@ -117,9 +119,10 @@ func (c *Cluster) judgeAddress(b *broker, now instant) {
 
 // judgeConn judges one connection by its offset and by the lister's list. The caller holds c.mu.
 func (c *Cluster) judgeConn(cn *conn, now instant) {
-	cn.wasOmitted = cn.wasOmitted || c.isOmitted(cn)
+	isOmitted := c.isOmitted(cn)
+	cn.wasOmitted = cn.wasOmitted || isOmitted && c.lister.listedAt >= cn.opened
 	cn.freshness = c.frontier.freshnessOf(&cn.progress)
-	if cn.wasOmitted {
+	if cn.wasOmitted || isOmitted {
 		cn.freshness = outdated
 	}
 	cn.isOutdated.Store(cn.freshness == outdated)

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -11,21 +12,24 @@ import (
 // refreshes already give the pool the broker list on each connection, and this file compares those lists. They show a
 // cut-off broker sooner than its offset does, and with ZooKeeper they are the only evidence.
 //
-// The connection with the newest list is the lister. A connection that the lister has omitted stays outdated until its
-// broker shows that it still applies metadata. Being listed again is not enough, because a replacement may have taken over
-// the address while the connection still leads to the old machine. So the pool then reconnects.
+// The open connection with the newest list is the lister. If it omits a connection that was already open, that one stays
+// outdated until its broker shows that it applies metadata. Being listed again is not enough, because a replacement may
+// have taken over the address while the connection still leads to the old machine. So the pool then reconnects.
 
-// reconnectPause is how old an omitted connection must be before the pool replaces it. Without it, two brokers that
-// disagree about a third would cause a flood of logins.
+// reconnectPause is how old a connection must be before the pool replaces it to see where its address leads. Without it,
+// two brokers that disagree about a third would cause a flood of logins.
 const reconnectPause = 20 * time.Second
 
 // noteFirstList records the list of a new connection. An advertised address leads to the same broker as before, so its
 // last list shows whether this one has changed. That list also stands in if the dial has read none. The caller holds c.mu.
 func (c *Cluster) noteFirstList(b *broker, cn *conn) {
 	first := cn.list
-	if b.newest != nil && (first == nil || b.discovered) {
+	if b.newest != nil && b.sighting.list != nil && (first == nil || b.discovered) {
 		cn.list = b.newest.list
 	}
+	cn.wasOmitted = slices.ContainsFunc(b.conns, func(other *conn) bool {
+		return other.wasOmitted && other.list.equals(cmp.Or(first, cn.list))
+	})
 	if first != nil {
 		c.noteList(cn, first)
 	}
@@ -37,62 +41,49 @@ func (c *Cluster) noteList(cn *conn, list *sharedList) {
 		return
 	}
 
-	hasChanged := cn.list != nil && cn.list != list && !maps.Equal(cn.list.list, list.list)
+	hasChanged := cn.list != nil && !list.equals(cn.list)
 	cn.list = list
-	if hasChanged {
-		c.noteApplying(cn)
-	}
-	if hasChanged || c.lister == nil || c.hasNewerList(cn) {
+	cn.listedAt = c.clock.now()
+	cn.wasOmitted = cn.wasOmitted && !hasChanged
+	if hasChanged || c.hasNewestList(cn) {
 		c.lister = cn
 	}
 }
 
-// hasNewerList reports whether the list that cn has just returned may replace the lister's. An old list must not make the
-// brokers that have joined since look cut off. The caller holds c.mu.
-func (c *Cluster) hasNewerList(cn *conn) bool {
+// hasNewestList reports whether the unchanged list that cn has just returned may replace the lister's. An old list must not
+// make the brokers that have joined since look cut off. The caller holds c.mu.
+func (c *Cluster) hasNewestList(cn *conn) bool {
 	switch {
-	case cn.wasOmitted || cn.progress.lags(&c.lister.progress):
+	case cn.wasOmitted:
 		return false
-	case c.lister.progress.lags(&cn.progress):
+	case c.lister == nil || c.lister.progress.lags(&cn.progress):
 		return true
 	default:
-		return !c.isOmitted(cn)
+		return !cn.progress.lags(&c.lister.progress) && !c.isOmitted(cn)
 	}
 }
 
-// noteApplying records that the broker on cn has applied new metadata. Only a lister that still works can then keep it cut
-// off. The caller holds c.mu.
-func (c *Cluster) noteApplying(cn *conn) {
-	if _, listerWorks := c.open[c.lister]; cn.wasOmitted && !listerWorks {
-		c.lister = nil
+// isOmitted reports whether the lister's list counts against cn. It doesn't if it is older than cn, and cn's offset grows
+// although it is lower: the cluster was then recreated. The caller holds c.mu.
+func (c *Cluster) isOmitted(cn *conn) bool {
+	if c.lister == nil || !c.lister.list.omits(cn) {
+		return false
 	}
-	cn.wasOmitted = false
+	isYounger := cn.progress.grows() && cn.progress.isBelow(c.lister.progress.offset)
+	return c.lister.listedAt >= cn.opened || !isYounger
 }
-
-// isOmitted reports whether the lister's list lacks the broker on cn. The caller holds c.mu.
-func (c *Cluster) isOmitted(cn *conn) bool { return c.lister != nil && c.lister.list.omits(cn) }
 
 // mayBeReplaced reports whether the pool must reconnect to b, to see where the address leads now. That is so if all its
 // connections were omitted and are listed again, and while the bootstrap addresses are mixed. The caller holds c.mu.
 func (c *Cluster) mayBeReplaced(b *broker, now instant) bool {
-	mustStay := func(cn *conn) bool { return !cn.wasOmitted || c.isOmitted(cn) }
+	mustStay := func(cn *conn) bool { return !cn.wasOmitted || c.lister == nil || c.isOmitted(cn) }
 	isOldEnough := func(cn *conn) bool { return now.Sub(cn.opened) >= reconnectPause }
 	isInDoubt := !slices.ContainsFunc(b.conns, mustStay) || b.bootstrap && c.Mixed() != nil
 	return isInDoubt && slices.ContainsFunc(b.conns, isOldEnough)
 }
 
-// surveyLists forgets a lister that has been closed, once the connections that it had omitted have ended too. Until then,
-// its list also counts against new connections to those brokers. The caller holds c.mu.
-func (c *Cluster) surveyLists() {
-	if _, listerWorks := c.open[c.lister]; listerWorks {
-		return
-	}
-	for cn := range c.conns() {
-		if cn.wasOmitted {
-			return
-		}
-	}
-	c.lister = nil
+func (s *sharedList) equals(other *sharedList) bool {
+	return s == other || other != nil && maps.Equal(s.list, other.list)
 }
 
 // omits reports whether s lacks the broker that cn leads to. If no broker advertises cn's address, as with a load balancer,

@@ -1,6 +1,9 @@
 package pool
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A KRaft broker's ApiVersions response has the offset of the metadata that the broker has applied. This file compares
 // these offsets. Kafka documents only that the value grows, and a proxy may cache or invent it. So a low offset counts
@@ -23,7 +26,7 @@ type progress struct {
 	floor   int64 // the frontier's floor when the offset was read
 	readAt  instant
 	movedAt instant // when the offset last changed, or was first read
-	streak  int     // how many readings in a row have differed from the previous one
+	grewAt  instant // when it first changed after standing still, or longAgo if it is not known to grow
 
 	hasStalled bool // the offset has stood still below the floor, and hasn't reached it since
 	// isUnfamiliar is set if the connection began below the floor, at an offset that its address had not reported. It may
@@ -33,19 +36,22 @@ type progress struct {
 
 func (p *progress) isBelow(floor int64) bool { return p.offset > 0 && p.offset+tolerance < floor }
 
+func (p *progress) grows() bool { return p.grewAt != longAgo }
+
 func (p *progress) hasStood() bool { return p.readAt.Sub(p.movedAt) >= settleTime }
 
 // lags reports whether p's offset is lower than other's, and isn't known to grow. One idle record doesn't count, because
 // the two were not read at the same moment.
 func (p *progress) lags(other *progress) bool {
-	return p.offset > 0 && p.streak == 0 && p.offset+1 < other.offset
+	return p.offset > 0 && !p.grows() && p.offset+1 < other.offset
 }
 
 // frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.surveyOffsets] says when it ends.
 type frontier struct {
-	floor   int64 // the highest offset that has grown on any connection
-	highest int64 // the highest offset on an open connection
-	leader  *conn // a connection that has reported the highest offset, or nil
+	clusterID string
+	floor     int64 // the highest offset that has grown on any connection
+	highest   int64 // the highest offset on an open connection
+	leader    *conn // a connection that has reported the highest offset, or nil
 
 	readAt  instant // when the pool last read an offset again
 	movedAt instant // when it last found that an offset had changed
@@ -55,12 +61,12 @@ type frontier struct {
 
 // newFrontier returns the frontier of a cluster that the pool knows nothing about.
 func newFrontier(now instant) frontier {
-	return frontier{movedAt: now, ticks: ticks{trials: tickTrials}, search: retest{due: now.Add(2 * offsetsInterval)}}
+	return frontier{movedAt: now, ticks: ticks{trials: tickTrials}, search: retest{last: now.Add(offsetsInterval)}}
 }
 
 // freshnessOf returns what the offsets say about a connection.
 func (f *frontier) freshnessOf(p *progress) freshness {
-	standsStill := p.offset > 0 && p.streak == 0
+	standsStill := p.offset > 0 && !p.grows()
 	wasBelowFloor := p.isBelow(min(p.floor, f.floor))
 	switch {
 	case wasBelowFloor && (standsStill || p.hasStalled):
@@ -91,40 +97,48 @@ func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
 	if hasMoved && offset > p.offset {
 		f.floor = max(f.floor, offset)
 	}
-	if hasMoved {
-		p.streak++
-		p.movedAt = now
-		f.movedAt = now
-	} else {
-		p.streak = 0
+	if hasMoved && p.grows() { // twice in a row
+		f.search = retest{}
+		f.ticks.noteGrowth(now.Sub(p.grewAt))
 	}
+	if cn == f.leader && (hasMoved || now.Sub(p.movedAt) >= tickWithin) {
+		f.ticks.noteTrial(hasMoved)
+	}
+
 	p.offset = offset
 	p.floor = f.floor
 	p.readAt = now
 	f.readAt = now
-
+	if hasMoved {
+		p.grewAt = cmp.Or(p.grewAt, now)
+		p.movedAt = now
+		f.movedAt = now
+	} else if p.hasStood() {
+		p.grewAt = longAgo
+	}
 	p.hasStalled = p.isBelow(f.floor) && (p.hasStalled || p.hasStood())
 	p.isUnfamiliar = p.isBelow(f.floor) && p.isUnfamiliar
-
-	f.ticks.noteReading(p.streak, cn == f.leader)
-	if p.streak > 1 {
-		f.search = retest{}
-	}
 }
 
 // surveyOffsets finds the highest offset, and ends the frontier or its floor once they describe another cluster than the
 // one that responds now. The caller holds c.mu.
 func (c *Cluster) surveyOffsets(now instant) {
 	f := &c.frontier
+	c.followClusterID(now)
 	f.highest = 0
 	f.leader = nil
+	if c.Mixed() != nil { // the offsets of two clusters can't be compared
+		f.floor = 0
+		return
+	}
+
 	var unfamiliar *conn
 	for cn := range c.conns() {
 		if cn.progress.offset > f.highest {
 			f.highest = cn.progress.offset
 			f.leader = cn
 		}
-		if cn.progress.isUnfamiliar && (unfamiliar == nil || cn.progress.streak > 0) {
+		if cn.progress.isUnfamiliar && (unfamiliar == nil || cn.progress.grows()) {
 			unfamiliar = cn
 		}
 	}
@@ -134,12 +148,25 @@ func (c *Cluster) surveyOffsets(now instant) {
 		patience = floorOutlasts
 	}
 	switch isInDoubt := unfamiliar != nil && f.leader.progress.isBelow(f.floor); {
-	case c.Mixed() != nil: // the offsets of two clusters can't be compared
-		*f = newFrontier(now)
 	case !isInDoubt:
-	case unfamiliar.progress.streak > 0 || c.hasSecondOpinion(): // it isn't just one stale broker
+	case unfamiliar.progress.grows() || c.hasSecondOpinion(): // it isn't just one stale broker
 		*f = newFrontier(now)
 	case now.Sub(unfamiliar.progress.movedAt) >= patience: // it may be, so keep the warning about a standstill
 		f.floor = 0
 	}
+}
+
+// followClusterID ends the frontier once the bootstrap addresses lead only to other clusters. That takes no new start from
+// these addresses if discovery is off. The caller holds c.mu.
+func (c *Cluster) followClusterID(now instant) {
+	f, id := &c.frontier, ""
+	for _, b := range c.brokers {
+		if c.cfg.BootstrapOnly && c.leadsToCluster(b) && (id == "" || b.sighting.clusterID == f.clusterID) {
+			id = b.sighting.clusterID
+		}
+	}
+	if isForeign(id, f.clusterID) {
+		*f = newFrontier(now)
+	}
+	f.clusterID = cmp.Or(id, f.clusterID)
 }

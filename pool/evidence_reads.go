@@ -127,11 +127,11 @@ func (c *Cluster) read(b *broker, res *puddle.Resource[*conn]) closeReason {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
-	if hasResumed := cn.progress.hasStood() && offset > cn.progress.offset; hasResumed {
-		c.noteApplying(cn)
+	// A growing offset shows that this is no old machine. If it never stood still, only a lister can overrule the last one.
+	if hasGrown := offset > cn.progress.offset; hasGrown && (c.lister != nil || cn.progress.hasStood()) {
+		cn.wasOmitted = false
 	}
 	c.frontier.noteNext(cn, offset, now)
-	cn.wasOmitted = cn.wasOmitted && cn.progress.streak == 0 // a growing offset shows that it is not an old machine
 	c.judgeAddress(b, now)
 	if !cn.isWithheld || cn.doubtedFor() < tickWithin {
 		return keep
@@ -156,7 +156,7 @@ func (c *conn) firstOffset() int64 {
 func (l *Lease) appliedOffset() (int64, error) {
 	c, b := l.cluster, l.broker
 	c.mu.Lock()
-	dropsFeatures := !b.featuresRetest.isDue(c.clock.now())
+	dropsFeatures := !b.featuresRetest.isDue(c.clock.now(), 0, maxRetestPause)
 	c.mu.Unlock()
 
 	v := l.featuresVersion()
@@ -178,7 +178,7 @@ func (l *Lease) appliedOffset() (int64, error) {
 	case err == nil:
 		b.featuresRetest = retest{}
 	case hasFallenBack: // a proxy may drop this version, and then each try costs a connection
-		b.featuresRetest.postpone(c.clock.now(), maxRetestPause)
+		b.featuresRetest.noteTry(c.clock.now())
 	}
 	return resp.FinalizedFeaturesEpoch, err
 }

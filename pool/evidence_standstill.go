@@ -1,14 +1,18 @@
 package pool
 
+import "time"
+
 // By default, an idle controller writes two records per second, so an offset that stands still on all connections is a
 // sign of trouble. But with metadata.max.idle.interval.ms=0, or behind a proxy that caches ApiVersions, it means nothing.
 // No broker reports which case applies, so this file works it out from how the offset grows.
 
 const (
-	// tickTrials is how many readings, tickWithin apart, must each show growth when the pool first meets a cluster.
-	tickTrials = 5
-	// steadyRounds is how many readings in a row must show growth otherwise. Creating a few topics must not be enough.
-	steadyRounds = 20
+	// tickTrials is how many readings, tickWithin apart, must each show growth. The pool tries that when it first meets a
+	// cluster, and again once the offset has kept growing for retryTrialsAfter.
+	tickTrials       = 5
+	retryTrialsAfter = 35 * time.Second
+	// steadyAfter is how long the offset must keep growing if idle records are too far apart to pass the trials.
+	steadyAfter = 3 * time.Minute
 	// maxStandstills is how many standstills, with only single changes between them, show that there are no idle records.
 	maxStandstills = 3
 )
@@ -16,24 +20,28 @@ const (
 // ticks is what the pool knows about whether the controller writes idle records.
 type ticks struct {
 	isRegular   bool // it does
-	trials      int  // how many of the first quick readings are still to come
+	trials      int  // how many quick readings of the leader are still to come
 	standstills int  // how many standstills have begun since the offset last grew twice in a row
 }
 
-// noteReading records that a connection's offset has now changed streak times in a row. The trials use only the leader.
-func (t *ticks) noteReading(streak int, isLeader bool) {
-	if isLeader && t.trials > 0 {
+func (t *ticks) noteTrial(hasPassed bool) {
+	switch {
+	case t.trials == 0:
+	case hasPassed:
 		t.trials--
-		t.isRegular = t.trials == 0 && streak > 0
-		if streak == 0 {
-			t.trials = 0
-		}
+		t.isRegular = t.trials == 0
+	default:
+		t.trials = 0
 	}
-	if streak > 1 {
-		t.standstills = 0
-	}
-	if streak >= steadyRounds {
-		t.isRegular = true
+}
+
+// noteGrowth records that a connection's offset has grown at each reading for the duration d.
+func (t *ticks) noteGrowth(d time.Duration) {
+	t.standstills = 0
+	if d >= steadyAfter {
+		*t = ticks{isRegular: true}
+	} else if d >= retryTrialsAfter && !t.isRegular && t.trials == 0 {
+		t.trials = tickTrials
 	}
 }
 
@@ -46,7 +54,7 @@ func (c *Cluster) StandsStill() bool { return c.standsStill.Load() }
 func (c *Cluster) isStill(now instant) bool {
 	for cn := range c.conns() {
 		isRecent := now.Sub(cn.progress.readAt) < 2*offsetsInterval
-		if isRecent && cn.progress.streak > 0 {
+		if isRecent && cn.progress.grows() {
 			return false
 		}
 	}

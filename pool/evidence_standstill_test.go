@@ -28,8 +28,8 @@ func TestLostQuorumIsAStandstillAndNoBrokerIsStale(t *testing.T) {
 		dialsPerHour int
 	}{
 		"all brokers respond": {},
-		"one broker is left":  {stopped: 2, dialsPerHour: 60 * searchDials},
-		"load balancer":       {hasBalancer: true, dialsPerHour: 60 * searchDials},
+		"one broker is left":  {stopped: 2, dialsPerHour: 84 * searchDials},
+		"load balancer":       {hasBalancer: true, dialsPerHour: 84 * searchDials},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log testenv.Buffer

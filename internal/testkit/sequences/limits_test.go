@@ -47,6 +47,11 @@ var limits = []limit{
 		appliesTo: looksStaleAfterGoingBack,
 	},
 	{
+		reason:    "the call ended before a new connection could show that its lower offset grows",
+		allows:    []violation{falseOutdated},
+		appliesTo: endedRightAfterADial,
+	},
+	{
 		reason:    "changes that began with the cluster and never paused look like idle records",
 		allows:    []violation{needlessWarning},
 		appliesTo: hasMimickedIdleRecords,
@@ -136,6 +141,14 @@ func looksStaleAfterGoingBack(r *trial, f finding) bool {
 	isOneAlias := len(paths) == 1 && paths[0].addr == routes.AliasAddr(paths[0].machine.node) && !r.route.IsMapped
 	hasHardlyGrown := !r.first.hasQuorum && r.first.watchedFor < longPause
 	return hasHardlyGrown && (isOneAlias || r.hidesHealthyBrokers(f))
+}
+
+func endedRightAfterADial(_ *trial, f finding) bool {
+	const idleRecordAndRetry = 2 * time.Second
+	wasWorking := func(l *link) bool {
+		return !l.isCut && l.machine.isWorking() && !l.established.IsZero() && f.call.ended.Sub(l.established) > idleRecordAndRetry
+	}
+	return !slices.ContainsFunc(f.call.process.links, wasWorking)
 }
 
 func hasMimickedIdleRecords(_ *trial, f finding) bool {

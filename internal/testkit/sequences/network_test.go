@@ -54,6 +54,7 @@ func (l *link) works() bool { return !l.isClosed.Load() && !l.isCut && l.machine
 // A response records what a broker has told a process.
 type response struct {
 	link  *link
+	asked time.Time // when the request arrived
 	at    time.Time
 	keys  []string // of a FindCoordinator request; nil for ApiVersions
 	view  view
@@ -143,7 +144,7 @@ func (w *world) noteResponse(m *machine, r *kafkatest.Request) view {
 	if l.established.IsZero() && r.Key != kafkawire.APIKeyAPIVersions {
 		l.established = time.Now()
 	}
-	told := response{link: l, at: time.Now(), keys: r.Keys, view: m.view(), truth: m.cluster.truth}
+	told := response{link: l, asked: r.Arrived, at: time.Now(), keys: r.Keys, view: m.view(), truth: m.cluster.truth}
 	switch {
 	case r.Key == kafkawire.APIKeyFindCoordinator:
 		l.process.lookups = append(l.process.lookups, told)

@@ -147,7 +147,7 @@ func (r *trial) checkResult(c call, s situation, result *coordsvcv1.CoordinatorR
 // checkWarning checks the warning of the whole response.
 func (r *trial) checkWarning(c call, s situation, source *response) {
 	from := source.link.machine
-	seesProgress := slices.ContainsFunc(s.paths, func(p path) bool { return p.machine.isWorking() })
+	seesProgress := slices.ContainsFunc(s.paths, func(p path) bool { return p.machine.cluster == from.cluster && p.machine.isWorking() })
 	standsStill := !from.cluster.hasQuorum || !from.isWorking() && !seesProgress
 
 	hasCause := s.hasTwoClusters()
@@ -196,9 +196,14 @@ func (r *trial) checkUsesEvidence(c call) {
 }
 
 // isEvidence reports whether an offset showed the process in time that the source of a result was behind. A process
-// needn't wait for its other connections, except for those to the bootstrap addresses if there are several.
+// needn't wait for its other connections, except for those to the bootstrap addresses if there are several. It repeats
+// a lookup only once, because in a busy cluster, each new connection is ahead of the last.
 func (r *trial) isEvidence(told response, c call, source *response) bool {
 	deadline := source.at
+	isEarlierTry := func(first response) bool { return first.at.After(c.began) && !first.at.After(source.asked) }
+	if slices.ContainsFunc(c.process.lookups, isEarlierTry) {
+		deadline = source.asked
+	}
 	if addrs := r.bootstrapAddrs(); len(addrs) > 1 && slices.Contains(addrs, told.link.addr) {
 		deadline = c.ended
 	}
