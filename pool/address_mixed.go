@@ -37,8 +37,7 @@ const (
 // return broker lists with no address in common. [Cluster.mu] guards the fields.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
-	first     *task     // the first comparison of these addresses; callers do not wait for repeats
-	running   bool
+	running   *task
 	due       instant
 	problem   *AddressProblem
 }
@@ -52,46 +51,22 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// awaitBrokerLists detects bootstrap addresses that lead to different clusters, even if their cluster ids are equal or
-// missing. Two addresses are suspect if they have returned broker lists that don't overlap. The pool then compares the
-// broker configs and topics at both, and [Cluster.AddressProblems] shows the result. If no address is suspect, the call
-// returns immediately. [Cluster.CheckBootstrap] calls this method as its last step.
-func (c *Cluster) awaitBrokerLists(ctx context.Context) {
-	c.mu.Lock()
-	k := c.checkBrokerLists()
-	c.mu.Unlock()
-	// The pool compares suspect addresses again and again in the background. Wait only until the first comparison has
-	// finished.
-	k.wait(ctx)
-}
-
-// checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. It returns the check
-// that runs the first comparison of these addresses, never a repeat, so that the caller can wait for it. It returns nil if
-// there is no such check. The caller holds c.mu.
+// checkBrokerLists starts a [comparison] of the bootstrap addresses in the background, if one is due. It returns the
+// comparison that is running, or nil. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *task {
 	m := &c.comparison
-	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
-		return m.first
+	if m.running != nil || c.closed {
+		return m.running
 	}
 
 	suspects := c.suspectedClusters()
 	if len(suspects) < 2 || c.differentIDs() != nil {
-		solved := m.problem != nil
-		*m = (comparison{})
-		if solved {
-			c.noteProblems()
-		}
-		return nil
+		*m = comparison{}
+	} else if !slices.Equal(suspects, m.addresses) || c.clock.now() > m.due {
+		m.addresses = suspects
+		m.running = c.beginTask(func(*task) { c.compare(suspects) })
 	}
-
-	if known := slices.Equal(suspects, m.addresses); !known || c.clock.now() > m.due {
-		k := c.beginTask(func(*task) { c.compare(suspects) })
-		m.running = true
-		if !known {
-			m.addresses, m.first = suspects, k
-		}
-	}
-	return m.first
+	return m.running
 }
 
 // suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. Two addresses seem
@@ -125,7 +100,8 @@ func (c *Cluster) compare(suspects []*broker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := &c.comparison
-	m.running, m.due = false, c.clock.now().Add(compareAgainAfter)
+	m.running = nil
+	m.due = c.clock.now().Add(compareAgainAfter)
 	if err != nil {
 		return
 	}

@@ -247,7 +247,7 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	}
 
 	c.admit(b, cn)
-	c.replacedSilentAt = c.clock.now()
+	c.pingAllAt = c.clock.now()
 	c.serveQueue()
 	c.wake()
 }

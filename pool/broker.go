@@ -63,8 +63,7 @@ type broker struct {
 	slowDials        int   // dials that are taking so long that the pool also dials another broker
 	epoch            int64 // raised by [Cluster.retireConnections]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
-	reading          int   // see [Cluster.reading]
-	pinging          bool
+	tending          int   // connections that the pool has taken for upkeep
 	pingedAt         instant
 	state            brokerChange // the current state, see [broker.noteState]
 	previous         brokerChange
@@ -75,7 +74,7 @@ type broker struct {
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
 
-	handshake *handshake // the certificate check in progress, or nil
+	handshake *task // the certificate check in progress, or nil
 
 	visiting     bool // visits.go is checking this address right now
 	failedVisits int  // visits in a row that have not reached our cluster

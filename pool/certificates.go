@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
@@ -14,56 +15,39 @@ import (
 // warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
 const warnOfCertificateEvery = 10 * time.Minute
 
-// A handshake is a connection attempt whose only purpose is to check a broker's certificate. Concurrent calls of
-// [Cluster.CheckCertificates] wait for the same attempt.
-type handshake struct {
-	*task
-
-	err error // guarded by Cluster.mu
-}
-
 // CheckCertificates finds brokers whose open connections still work, but where a new connection would fail to verify the
 // broker's certificate. If a broker's last known certificate has expired or was rejected, the pool dials that broker once,
 // to see whether the certificate has been replaced. The result maps node ids to verification errors, and leaves out
 // timeouts and other dial errors.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
-	handshakes := c.beginHandshakes()
+	doubted := c.brokersWith(func(b *broker) bool { return b.open() > 0 && b.node.Load() >= 0 && b.dialer.DoubtsCertificate() })
+	var handshakes []*task
+	for _, b := range doubted {
+		handshakes = append(handshakes, c.beginHandshake(b))
+	}
 	for _, h := range handshakes {
 		h.wait(ctx)
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-
 	rejected := map[int32]error{}
-	for node, h := range handshakes {
-		// Only a failed verification shows that the certificate is at fault, so ignore other errors.
-		if kafkaconn.FailedVerification(h.err) {
-			rejected[node] = h.err
+	for _, b := range doubted {
+		if b.hasError() && kafkaconn.FailedVerification(b.lastError.err) {
+			rejected[b.node.Load()] = b.lastError.err
 		}
 	}
-
 	return rejected
 }
 
-func (c *Cluster) beginHandshakes() map[int32]*handshake {
+// beginHandshake opens a test connection to b, whose result becomes the broker's status. Concurrent calls share it.
+func (c *Cluster) beginHandshake(b *broker) *task {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-
-	handshakes := map[int32]*handshake{}
-	for _, b := range c.brokers {
-		isInUse := !c.closed && b.open() > 0 && b.node.Load() >= 0
-		if !isInUse || !b.dialer.DoubtsCertificate() {
-			continue
-		}
-
-		if b.handshake == nil {
-			b.handshake = &handshake{task: c.beginTask(func(*task) { c.runHandshake(b) })}
-		}
-		handshakes[b.node.Load()] = b.handshake
+	if b.handshake == nil && !c.closed {
+		b.handshake = c.beginTask(func(*task) { c.runHandshake(b) })
 	}
-
-	return handshakes
+	return b.handshake
 }
 
 func (c *Cluster) runHandshake(b *broker) {
@@ -71,15 +55,11 @@ func (c *Cluster) runHandshake(b *broker) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-
-	b.handshake.err = err
 	b.handshake = nil
-
 	if err == nil {
-		b.recovered = true
-		b.health.dialSucceeded(cn.accepted)
+		b.visitSucceeded()
 		cn.Close()
-	} else if kafkaconn.FailedVerification(err) {
+	} else if !errors.Is(err, errNoLogin) {
 		c.dialFailed(b, err, c.clock.now())
 	}
 }

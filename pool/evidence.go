@@ -48,18 +48,18 @@ func (e *evidence) doubtedFor() time.Duration {
 // package's terms). It takes no lock and sends no request.
 func (l *Lease) IsOutdated() bool { return l.conn.isOutdated.Load() }
 
-// Outdated returns the addresses whose connections are all outdated, see [Lease.IsOutdated]. It takes no lock and sends no
-// request. The caller must not change the result.
+// Outdated returns the addresses whose connections are all outdated, see [Lease.IsOutdated]. It sends no request.
 func (c *Cluster) Outdated() []string {
-	if addrs := c.outdated.Load(); addrs != nil {
-		return *addrs
-	}
-	return nil
+	return c.addrsWith(func(b *broker) bool { return b.freshness == outdated })
 }
 
 // DoubtedSince returns the addresses at which a connection has been behind or outdated at any moment since t.
-func (c *Cluster) DoubtedSince(t time.Time) (addrs []string) {
-	for _, b := range c.brokersWith(func(b *broker) bool { return b.freshness != current || b.doubtedAt >= c.clock.at(t) }) {
+func (c *Cluster) DoubtedSince(t time.Time) []string {
+	return c.addrsWith(func(b *broker) bool { return b.freshness != current || b.doubtedAt >= c.clock.at(t) })
+}
+
+func (c *Cluster) addrsWith(keep func(*broker) bool) (addrs []string) {
+	for _, b := range c.brokersWith(keep) {
 		addrs = append(addrs, b.addr)
 	}
 	return addrs
@@ -73,17 +73,10 @@ func (c *Cluster) judge() {
 		c.lister = nil
 	}
 
-	var addrs []string
-	hasDoubts := false
+	c.hasDoubts = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.freshness != current })
 	for _, b := range c.brokers {
 		c.judgeAddress(b, now)
-		hasDoubts = hasDoubts || b.freshness != current
-		if b.freshness == outdated {
-			addrs = append(addrs, b.addr)
-		}
 	}
-	c.hasDoubts = hasDoubts
-	c.outdated.Store(&addrs)
 }
 
 // judgeAddress judges b's connections. An address is as good as its freshest connection, and lends no other. The caller
@@ -112,7 +105,7 @@ func (c *Cluster) judgeAddress(b *broker, now instant) {
 		cn.readDue = c.nextRead(b, cn)
 	}
 	if slices.ContainsFunc(b.conns, func(cn *conn) bool { return cn.isWithheld }) {
-		c.reviewIdle(b, now)
+		c.startDueReads(b, now)
 	}
 	c.logStale(b)
 }

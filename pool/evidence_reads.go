@@ -3,8 +3,6 @@ package pool
 import (
 	"time"
 
-	"github.com/jackc/puddle/v2"
-
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -21,11 +19,13 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	readAt := cn.progress.readAt
 	soon := readAt.Add(tickWithin)
 	nextRound := longAgo.Add(soon.Sub(longAgo).Truncate(offsetsInterval) + offsetsInterval)
+	hasHadRound := readAt.Sub(longAgo) >= offsetsInterval // a command ends sooner, and needs no trials
+	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && hasHadRound
 
 	switch {
 	case cn.isWithheld && readAt < cn.doubtedSince: // its last reading may just be older than the others
 		return readAt
-	case cn == c.frontier.leader && c.frontier.ticks.trials > 0:
+	case isOnTrial:
 		return soon
 	case cn.freshness != current: // the pause doubles while the doubt lasts
 		return min(nextRound, max(soon, readAt.Add(cn.doubtedFor())))
@@ -39,7 +39,7 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 // readBegins returns when the pool takes cn away from callers to read it. Callers come first for up to lateAfter, and a
 // round leaves them an idle connection. The caller holds c.mu, and has taken cn from the idle connections.
 func (c *Cluster) readBegins(cn *conn) instant {
-	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && c.reading > 0
+	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && len(c.returning) > 0
 	switch {
 	case cn.isWithheld:
 		return longAgo
@@ -50,76 +50,37 @@ func (c *Cluster) readBegins(cn *conn) instant {
 	}
 }
 
-// startDueReads starts the reads that are due on b's idle connections, and returns when to call it again. The caller holds
-// c.mu.
+// startDueReads takes those of b's idle connections that the pool must read now, and returns when the next one is due. It
+// also restores their order, so that the unused ones still expire. The caller holds c.mu.
 func (c *Cluster) startDueReads(b *broker, now instant) instant {
-	next := endOfTime
-	for _, cn := range b.conns {
-		if cn.readDue > now {
-			next = min(next, cn.readDue)
-		} else if b.idle > 0 {
-			next = min(next, c.reviewIdle(b, now))
-		}
+	if len(b.conns) == 1 && now < b.conns[0].readDue { // the usual case, which needs no allocation
+		return b.conns[0].readDue
 	}
-	return next
-}
 
-// reviewIdle takes those of b's idle connections that the pool must read now, and returns when the next one is due. The
-// caller holds c.mu.
-func (c *Cluster) reviewIdle(b *broker, now instant) instant {
 	next := endOfTime
 	for _, res := range c.takeAll(b) {
 		if begins := c.readBegins(res.Value()); begins > now {
 			next = min(next, begins)
 			c.putIdle(b, res)
 		} else {
-			c.beginRead(b, res)
+			c.tend(b, res, (*Lease).read)
 		}
 	}
 	return next
 }
 
-// beginRead reads a connection in the background. The connection counts as in use meanwhile. The caller holds c.mu.
-func (c *Cluster) beginRead(b *broker, res *puddle.Resource[*conn]) {
-	now := c.clock.now()
-	pause := res.Value().readDue.Sub(now) // a withheld connection comes early
-	willReturn := !res.Value().isWithheld
-	if willReturn {
-		b.reading++
-		c.reading++
-		c.readBegan = now
-	}
+// read renews the evidence on the lease's connection, and judges it. It returns why the pool must close it, or keep.
+func (l *Lease) read() closeReason {
+	c, b, cn := l.cluster, l.broker, l.conn
+	c.mu.Lock()
+	pause := cn.readDue.Sub(c.clock.now()) // a withheld connection comes early
+	c.mu.Unlock()
+	c.sleep(min(pause, tickWithin))
 
-	c.work.Go(func() {
-		c.sleep(pause)
-		if why := c.read(b, res); why != keep {
-			c.closeInUse(b, res, why)
-		} else {
-			c.giveBack(b, res, false)
-		}
-
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if willReturn {
-			b.reading--
-			c.reading--
-		}
-		c.reviewIdle(b, c.clock.now()) // restores the order of the idle connections, so that the unused ones still expire
-		c.wake()
-	})
-}
-
-// read renews the evidence on a connection, and judges it. It returns why the pool must close the connection, or keep.
-func (c *Cluster) read(b *broker, res *puddle.Resource[*conn]) closeReason {
-	cn := res.Value()
-	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
-		return why
-	}
-	lease := &Lease{cluster: c, broker: b, res: res, conn: cn}
-	if lease.needsList() && lease.ping(c.base) != nil {
+	if l.needsList() && l.ping(c.base) != nil {
 		return closedBroken
 	}
-	offset, err := lease.appliedOffset()
+	offset, err := l.appliedOffset()
 	if err != nil {
 		return closedBroken
 	}

@@ -31,7 +31,7 @@ func (c *Cluster) hasSecondOpinion() bool {
 // hasOnlyOutdated reports whether the pool has connections, and all are outdated. The caller holds c.mu.
 func (c *Cluster) hasOnlyOutdated() bool {
 	isUsable := func(b *broker) bool { return len(b.conns) > 0 && b.freshness != outdated }
-	return c.Outdated() != nil && !slices.ContainsFunc(c.brokers, isUsable)
+	return c.hasDoubts && !slices.ContainsFunc(c.brokers, isUsable)
 }
 
 // searchIfDue starts a search if no offset grows, or if all connections are outdated. The caller holds c.mu.

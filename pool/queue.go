@@ -236,12 +236,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 
 	// Work out how many new connections the waiters need. Subtract the connections that will soon be ready: those being
-	// dialed or re-authenticated. Slow dials (see hedgeAfter) are not subtracted, because a new dial to another broker may
+	// dialed, or in upkeep. Slow dials (see hedgeAfter) are not subtracted, because a new dial to another broker may
 	// finish sooner.
-	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
-	if now.Sub(c.readBegan) < lateAfter { // a read takes one round trip, so it ends sooner than a dial would
-		missing -= c.reading
-	}
+	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.returningSoon(now)
 	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want

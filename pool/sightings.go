@@ -55,6 +55,8 @@ func (c *Cluster) noteSighting(b *broker, resp *kafkawire.MetadataResponse, list
 	}
 	if s.hasChanged && b.bootstrap {
 		c.addressChangedAt = s.at
+		c.pingAllAt = s.at // see [Cluster.isConfirmed]
+		c.wake()
 	}
 	if c.cfg.BootstrapOnly && before.clusterID != "" { // no id is pinned, so the pool follows the address
 		c.retireConnections(b)

@@ -21,9 +21,8 @@ type Cluster struct {
 	logRate        lograte.Limiter
 	id             identity
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
-	outdated       atomic.Pointer[[]string]         // the result of Outdated; written under mu
 	standsStill    atomic.Bool                      // the result of StandsStill; written under mu
-	isChecked      atomic.Bool                      // the result of IsChecked
+	bootstrapCheck atomic.Pointer[task]             // the work of CheckBootstrap, or nil until it begins; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -55,9 +54,6 @@ type Cluster struct {
 	dialing      int                 // dials in progress
 	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
-	renewing     int                 // connections that are re-authenticating
-	reading      int                 // connections that evidence_reads.go has taken, except the withheld ones
-	readBegan    instant             // when it took the last one
 	renewalAt    instant             // when the next SASL session must be renewed, or endOfTime
 	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
 	warmNext     int                 // whose turn it is for a background dial, so that hanging dials can't starve a broker
@@ -65,20 +61,19 @@ type Cluster struct {
 	waiters      list.List
 	discovery    discovery
 	open         map[*conn]struct{}  // all connections, idle or in use
+	returning    map[*conn]instant   // the connections in upkeep, and when callers stop waiting for each
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
-	replacedSilentAt instant // when the pool last replaced a connection that got no responses, see alive.go
-	frontier         frontier
-	lister           *conn // the connection with the newest broker list, or nil
-	hasDoubts        bool  // some address is behind or outdated
-	isSearching      bool  // a search of evidence_search.go is running
+	pingAllAt   instant // when something last gave reason to ping all brokers at once, such as a silent connection
+	frontier    frontier
+	lister      *conn // the connection with the newest broker list, or nil
+	hasDoubts   bool  // some address is behind or outdated
+	isSearching bool  // a search of evidence_search.go is running
 
 	addressChangedAt instant // when a bootstrap address last began to lead to a cluster, except in its first sighting
 
-	firstCheck     *task // the CheckBootstrap that the first lookups wait for; nil until it begins
-	bootstrapCheck *task // asks each bootstrap address for its cluster id; nil until it begins
-	brokerCheck    *task // asks the brokers for their ids; nil unless it is running
-	comparison     comparison
+	brokerCheck *task // asks the brokers for their ids; nil unless it is running
+	comparison  comparison
 }
 
 // wake makes the background goroutine look for work. It never blocks.

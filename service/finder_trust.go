@@ -44,7 +44,7 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 		waiting, cancel = context.WithTimeout(ctx, time.Until(deadline)*3/4) // the rest is for repeating the lookup
 		defer cancel()
 	}
-	f.cluster.AwaitFirstCheck(waiting)
+	f.cluster.CheckBootstrap(waiting)
 	return f.repeatDoubted(ctx, p, results, began)
 }
 
