@@ -206,8 +206,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	if err != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.dialFailed(b, err, c.clock.now())
-		c.noteStall(b, opened, err)
+		c.dialFailed(b, err, opened)
 	}
 	return cn
 }

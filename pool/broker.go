@@ -104,7 +104,10 @@ func (b *broker) dialSucceeded(cn *conn) {
 	b.logRecovery()
 }
 
-func (c *Cluster) dialFailed(b *broker, err error, now instant) {
+// dialFailed records a failed dial that began at openedAt. The caller holds c.mu.
+func (c *Cluster) dialFailed(b *broker, err error, openedAt instant) {
+	now := c.clock.now()
+	c.noteStall(b, openedAt, err)
 	b.noteError(err)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		b.refusedAt = now

@@ -21,6 +21,12 @@ func (t instant) Add(d time.Duration) instant { return t + instant(d) }
 
 func (t instant) Sub(earlier instant) time.Duration { return time.Duration(t - earlier) }
 
+// nextMultipleOf returns the first instant after t that is a whole number of periods from the start. Work that is scheduled
+// like this comes in rounds, which wake the pool only once.
+func (t instant) nextMultipleOf(period time.Duration) instant {
+	return longAgo.Add(t.Sub(longAgo).Truncate(period) + period)
+}
+
 // scaled returns d multiplied by factor.
 func scaled(d time.Duration, factor float64) time.Duration { return time.Duration(float64(d) * factor) }
 

@@ -18,6 +18,7 @@ type conn struct {
 	respondedAt     instant                 // when the last response came; only the lease's holder writes this
 	idleSince       instant                 // when the connection last became idle
 	isOutdated      atomic.Bool             // the result of [Lease.IsOutdated]
+	checkDue        instant                 // when to check whether the idle connection has expired; guarded by Cluster.mu
 	closeOnRelease  bool                    // set by [Lease.Retire]
 	awaitsResponse  bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
 	session         atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated

@@ -105,7 +105,7 @@ func (c *Cluster) judgeAddress(b *broker, now instant) {
 		cn.readDue = c.nextRead(b, cn)
 	}
 	if slices.ContainsFunc(b.conns, func(cn *conn) bool { return cn.isWithheld }) {
-		c.startDueReads(b, now)
+		c.startDueUpkeep(b, now)
 	}
 	c.logStale(b)
 }

@@ -168,7 +168,7 @@ func TestLookupsGoToTheReplacementOfACutOffBroker(t *testing.T) {
 		time.Sleep(time.Second)
 		require.Zero(t, old.Open())
 
-		// Spread the lookups over time, because at any one instant, [Cluster.sweep] may hold the replacement's connections.
+		// Spread the lookups over time, because at any one instant, the pool may be checking the replacement's connections.
 		for range 30 {
 			_, err = acquireAndLookup(t.Context(), c, "orders")
 			require.NoError(t, err)

@@ -18,7 +18,7 @@ const offsetsInterval = 2*pingInterval - time.Second
 func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	readAt := cn.progress.readAt
 	soon := readAt.Add(tickWithin)
-	nextRound := longAgo.Add(soon.Sub(longAgo).Truncate(offsetsInterval) + offsetsInterval)
+	nextRound := soon.nextMultipleOf(offsetsInterval)
 	hasHadRound := readAt.Sub(longAgo) >= offsetsInterval // a command ends sooner, and needs no trials
 	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && hasHadRound
 
@@ -34,39 +34,6 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	default:
 		return endOfTime
 	}
-}
-
-// readBegins returns when the pool takes cn away from callers to read it. Callers come first for up to lateAfter, and a
-// round leaves them an idle connection. The caller holds c.mu, and has taken cn from the idle connections.
-func (c *Cluster) readBegins(cn *conn) instant {
-	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && len(c.returning) > 0
-	switch {
-	case cn.isWithheld:
-		return longAgo
-	case isNeeded && cn.readDue != endOfTime:
-		return cn.readDue.Add(lateAfter)
-	default:
-		return cn.readDue
-	}
-}
-
-// startDueReads takes those of b's idle connections that the pool must read now, and returns when the next one is due. It
-// also restores their order, so that the unused ones still expire. The caller holds c.mu.
-func (c *Cluster) startDueReads(b *broker, now instant) instant {
-	if len(b.conns) == 1 && now < b.conns[0].readDue { // the usual case, which needs no allocation
-		return b.conns[0].readDue
-	}
-
-	next := endOfTime
-	for _, res := range c.takeAll(b) {
-		if begins := c.readBegins(res.Value()); begins > now {
-			next = min(next, begins)
-			c.putIdle(b, res)
-		} else {
-			c.tend(b, res, (*Lease).read)
-		}
-	}
-	return next
 }
 
 // read renews the evidence on the lease's connection, and judges it. It returns why the pool must close it, or keep.

@@ -48,8 +48,15 @@ func newSession(of kafkaconn.Session, clock clock) *session {
 }
 
 func (s *session) expiring(now instant) bool { return s != nil && now >= s.expiringAt }
-func (s *session) due(now instant) bool      { return s != nil && now >= s.renewAt }
 func (s *session) over(now instant) bool     { return s != nil && now >= s.endsAt }
+
+// renewal returns when to re-authenticate, or endOfTime.
+func (s *session) renewal() instant {
+	if s == nil {
+		return endOfTime
+	}
+	return s.renewAt
+}
 
 // status returns the values for [BrokerStatus.Mechanism] and [BrokerStatus.RenewIn].
 func (s *session) status(now instant) (mechanism string, renewIn *time.Duration) {

@@ -80,7 +80,7 @@ func (c *Cluster) isConfirmed(b *broker) bool {
 	if c.cfg.BootstrapOnly {
 		respondedAt = max(b.sighting.at, b.activity.servedAt.Load())
 	}
-	return respondedAt >= c.addressChangedAt || c.mixedClusters() != nil
+	return respondedAt >= c.addressChangedAt || c.ClusterProblem() != nil
 }
 
 // differentIDs returns a problem if a bootstrap address leads to another cluster than the others or the pool, or nil. An
@@ -108,7 +108,7 @@ func (c *Cluster) differentIDs() *AddressProblem {
 	switch {
 	case leadOnlyElsewhere && wasWrongFromTheStart: // the pool chose its cluster by chance, and has never used it
 		c.discovery.rebootstrapReason = "they no longer lead to the cluster that responded first"
-		return c.mixedClusters()
+		return c.ClusterProblem()
 	case leadOnlyElsewhere && (wasNeverOurs || !mayLeadToOurs):
 		return &AddressProblem{
 			Kind:  MixedClusters,

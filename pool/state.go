@@ -54,7 +54,6 @@ type Cluster struct {
 	dialing      int                 // dials in progress
 	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
-	renewalAt    instant             // when the next SASL session must be renewed, or endOfTime
 	warmAt       instant             // a time that paces background dials; each dial moves it backgroundDialEvery ahead
 	warmNext     int                 // whose turn it is for a background dial, so that hanging dials can't starve a broker
 	prepareUntil instant             // when the effect of [Cluster.Prepare] ends

@@ -8,8 +8,54 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// The pool itself needs its connections now and then: to ping a broker, to read what it has applied, and to renew a SASL
-// session. This file takes a connection away from callers for such upkeep.
+// The pool itself needs its connections now and then: to ping a broker, to read what it has applied, to renew a SASL
+// session, and to close those that have expired. This file takes a connection away from callers for such upkeep.
+
+// nextUpkeep returns when the pool takes cn away from callers, and what it does then. Before a read, callers come first for
+// up to lateAfter, and a round leaves them an idle connection. The caller holds c.mu, and cn doesn't count as idle.
+func (c *Cluster) nextUpkeep(cn *conn, now instant) (instant, func(*Lease) closeReason) {
+	readDue := cn.readDue
+	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && len(c.returning) > 0
+	if cn.isWithheld {
+		readDue = longAgo
+	} else if isNeeded && readDue != endOfTime {
+		readDue = readDue.Add(lateAfter)
+	}
+
+	renewAt := cn.session.Load().renewal()
+	switch due := min(readDue, renewAt, cn.checkDue); {
+	case renewAt <= max(due, now):
+		return due, (*Lease).renewSession
+	case due == readDue:
+		return due, (*Lease).read
+	default: // [Cluster.tend] checks the expiry before any work
+		return due, func(*Lease) closeReason { return keep }
+	}
+}
+
+// startDueUpkeep starts the upkeep that is due on b's idle connections, and returns when to call it again. It also restores
+// their order, so that the unused ones still expire. The caller holds c.mu.
+func (c *Cluster) startDueUpkeep(b *broker, now instant) instant {
+	next := endOfTime
+	for _, cn := range b.conns { // those in use may be idle by then
+		if due, _ := c.nextUpkeep(cn, now); due > now {
+			next = min(next, due)
+		}
+	}
+	if len(b.conns) == 1 && next != endOfTime { // the usual case, which needs no allocation
+		return next
+	}
+
+	for _, res := range c.takeAll(b) {
+		if due, work := c.nextUpkeep(res.Value(), now); due <= now {
+			c.tend(b, res, work)
+		} else {
+			next = min(next, due)
+			c.putIdle(b, res)
+		}
+	}
+	return next
+}
 
 // tend runs work on a connection in the background, and then gives it back unless work returns a reason to close it. The
 // connection counts as in use meanwhile. Upkeep is quicker than a dial, so callers wait for the connection until it is

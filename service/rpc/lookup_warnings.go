@@ -13,7 +13,7 @@ import (
 // warning returns the warning for the whole response, or nil. There is one if the bootstrap addresses have moved to
 // another cluster, or if the cluster's metadata stands still.
 func (s *CoordinatorService) warning() *string {
-	if moved := s.inspector.Mixed(); moved != nil {
+	if moved := s.cluster.ClusterProblem(); moved != nil {
 		return new(english.Capitalized(moved.Error()))
 	}
 	if s.cluster.StandsStill() {

@@ -16,21 +16,11 @@ import (
 // An AddressProblem describes an address that does not lead to the expected broker or cluster.
 type AddressProblem = pool.AddressProblem //nolint:errname // callers get it as data
 
-// Mixed returns an AddressProblem if the pool has found that the bootstrap addresses lead to different clusters, or have
-// moved to another cluster. Otherwise it returns nil. It sends no request.
-func (i *Inspector) Mixed() *AddressProblem {
-	all := i.cluster.AddressProblems()
-	if n := slices.IndexFunc(all, func(p AddressProblem) bool { return p.Kind == pool.MixedClusters }); n >= 0 {
-		return &all[n]
-	}
-	return nil
-}
-
 // confirmCluster checks that all bootstrap addresses lead to the same cluster, and records any mismatch in the View. A
 // single Metadata response can't reveal such a mismatch.
 func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	i.cluster.CheckBootstrap(ctx)
-	if view.Mixed = i.Mixed(); view.Mixed != nil {
+	if view.Mixed = i.cluster.ClusterProblem(); view.Mixed != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapCluster, Fact: "which cluster you mean", Cause: Cause{Text: view.Mixed.Error()}})
 	}
 }
