@@ -68,20 +68,13 @@ func (c *Cluster) reconcileNodeID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.leadsTo(b); node == kafkawire.NoNode && known != kafkawire.NoNode {
-		cn.noteIdentity(node, c.clock.now())
-		return known
-	}
-	changed := b.identifiedConn != cn || cn.leadsTo != node
-	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
+	isNews := node != cn.leadsTo && node != b.node.Load()
 	cn.noteIdentity(node, c.clock.now())
-	// The pool uses one connection, b.identifiedConn, to tell which broker is behind this address. While that connection is
-	// open and leads to the wrong broker, don't store another one in the field, or the problem would no longer be reported.
-	if changed && (b.identifiedConn == cn || !c.leadsToWrongBroker(b)) {
-		b.identifiedConn = cn
-		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
-			c.noteProblems()
-		}
+	if node == kafkawire.NoNode {
+		return c.leadsTo(b)
+	}
+	if isNews { // noteProblems scans all brokers, so skip it in the usual case that the id is right
+		c.noteProblems()
 	}
 	return node
 }
@@ -209,12 +202,17 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now().Add(checkAgainAfter)) }
 
 // leadsTo returns the id of the broker that actually responds at b's address. It returns NoNode if that broker has not
-// been identified on a connection that is still open. The caller holds c.mu.
+// been identified on a connection that is still open. If the connections disagree, a wrong broker wins.
+// The caller holds c.mu.
 func (c *Cluster) leadsTo(b *broker) int32 {
-	if _, open := c.open[b.identifiedConn]; !open {
-		return kafkawire.NoNode
+	found := kafkawire.NoNode
+	for _, cn := range b.conns {
+		isWrong := cn.leadsTo != kafkawire.NoNode && cn.leadsTo != b.node.Load()
+		if found == kafkawire.NoNode || isWrong {
+			found = cn.leadsTo
+		}
 	}
-	return b.identifiedConn.leadsTo
+	return found
 }
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.

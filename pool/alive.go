@@ -241,9 +241,7 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identifiedUntil = longAgo
-	if b.identifiedConn == cn {
-		b.identifiedConn = nil
-	}
+	cn.leadsTo = kafkawire.NoNode
 
 	c.admit(b, cn)
 	c.pingAllAt = c.clock.now()

@@ -49,7 +49,6 @@ type broker struct {
 	removed          bool                       // the pool has dropped this address
 	listedAt         instant                    // when Metadata began to list this address
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
-	identifiedConn   *conn                      // the connection on which we checked which broker this address leads to
 	sighting         sighting                   // which cluster the address leads to
 	conns            []*conn                    // the connections that the pool may still lend, whether idle or in use
 	freshness        freshness                  // that of the freshest connection, see evidence.go

@@ -23,7 +23,7 @@ const (
 // progress is what the offsets on one connection have shown. [Cluster.mu] guards it.
 type progress struct {
 	offset  int64 // 0 or less if the broker reports none
-	floor   int64 // the frontier's floor when the offset was read
+	ahead   int64 // the highest offset that the pool knew when it read this one
 	readAt  instant
 	movedAt instant // when the offset last changed, or was first read
 	grewAt  instant // when it first changed after standing still, or longAgo if it is not known to grow
@@ -46,28 +46,26 @@ func (p *progress) lags(other *progress) bool {
 	return p.offset > 0 && !p.grows() && p.offset+1 < other.offset
 }
 
-// frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.surveyOffsets] says when it ends.
+// frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.doubtFloor] says when it ends.
 type frontier struct {
 	clusterID string
 	floor     int64 // the highest offset that has grown on any connection
 	highest   int64 // the highest offset on an open connection
 	leader    *conn // a connection that has reported the highest offset, or nil
-
-	readAt  instant // when the pool last read an offset again
-	movedAt instant // when it last found that an offset had changed
-	ticks   ticks
-	search  retest
+	isStill   bool  // no offset grows, whatever the reason
+	ticks     ticks
+	search    retest
 }
 
 // newFrontier returns the frontier of a cluster that the pool knows nothing about.
 func newFrontier(now instant) frontier {
-	return frontier{movedAt: now, ticks: ticks{trials: tickTrials}, search: retest{last: now.Add(offsetsInterval)}}
+	return frontier{ticks: ticks{trials: tickTrials}, search: retest{last: now.Add(offsetsInterval)}}
 }
 
 // freshnessOf returns what the offsets say about a connection.
 func (f *frontier) freshnessOf(p *progress) freshness {
 	standsStill := p.offset > 0 && !p.grows()
-	wasBelowFloor := p.isBelow(min(p.floor, f.floor))
+	wasBelowFloor := p.isBelow(min(p.ahead, f.floor))
 	switch {
 	case wasBelowFloor && (standsStill || p.hasStalled):
 		return outdated
@@ -80,14 +78,13 @@ func (f *frontier) freshnessOf(p *progress) freshness {
 
 // noteFirst records the offset of a new connection. previous is the last connection to the same address, or nil.
 func (f *frontier) noteFirst(cn, previous *conn, now instant) {
-	p := progress{offset: cn.firstOffset(), floor: f.floor, readAt: now, movedAt: now}
+	p := progress{offset: cn.firstOffset(), ahead: max(f.floor, f.highest), readAt: now, movedAt: now}
 	isFamiliar := previous != nil && previous.progress.offset == p.offset && !previous.progress.isUnfamiliar
 	p.isUnfamiliar = p.isBelow(f.floor) && !isFamiliar
-	cn.progress = p
-
-	if p.offset > max(f.highest, f.floor)+tolerance {
-		f.movedAt = now
+	if isFamiliar { // the standstill goes on
+		p.movedAt = previous.progress.movedAt
 	}
+	cn.progress = p
 }
 
 // noteNext records a further reading on a connection.
@@ -106,13 +103,11 @@ func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
 	}
 
 	p.offset = offset
-	p.floor = f.floor
+	p.ahead = max(f.floor, f.highest)
 	p.readAt = now
-	f.readAt = now
 	if hasMoved {
 		p.grewAt = cmp.Or(p.grewAt, now)
 		p.movedAt = now
-		f.movedAt = now
 	} else if p.hasStood() {
 		p.grewAt = longAgo
 	}
@@ -120,38 +115,54 @@ func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
 	p.isUnfamiliar = p.isBelow(f.floor) && p.isUnfamiliar
 }
 
-// surveyOffsets finds the highest offset, and ends the frontier or its floor once they describe another cluster than the
-// one that responds now. The caller holds c.mu.
+// surveyOffsets updates the frontier from the open connections. The caller holds c.mu.
 func (c *Cluster) surveyOffsets(now instant) {
 	f := &c.frontier
 	c.followClusterID(now)
 	f.highest = 0
 	f.leader = nil
+	f.isStill = false
 	if c.Mixed() != nil { // the offsets of two clusters can't be compared
 		f.floor = 0
 		return
 	}
 
 	var unfamiliar *conn
-	for cn := range c.conns() {
-		if cn.progress.offset > f.highest {
-			f.highest = cn.progress.offset
-			f.leader = cn
-		}
-		if cn.progress.isUnfamiliar && (unfamiliar == nil || cn.progress.grows()) {
-			unfamiliar = cn
+	var standsAt int64
+	var grows bool
+	for _, b := range c.brokers {
+		for _, cn := range b.conns {
+			p := &cn.progress
+			if p.offset > f.highest {
+				f.highest = p.offset
+				f.leader = cn
+			}
+			if p.isUnfamiliar && (unfamiliar == nil || p.grows()) {
+				unfamiliar = cn
+			}
+			if p.hasStood() {
+				standsAt = max(standsAt, p.offset)
+			}
+			grows = grows || p.grows() && now.Sub(p.readAt) < 2*offsetsInterval
 		}
 	}
+	f.isStill = !grows && standsAt > 0 && standsAt+tolerance >= f.highest
+	if unfamiliar != nil && f.leader.progress.isBelow(f.floor) {
+		c.doubtFloor(&unfamiliar.progress, now)
+	}
+}
 
+// doubtFloor ends the floor or the whole frontier once they seem to describe another cluster than the one that responds
+// now. No connection reaches the floor, and p is that of an unfamiliar one. The caller holds c.mu.
+func (c *Cluster) doubtFloor(p *progress, now instant) {
+	f := &c.frontier
 	patience := settleTime
 	if f.ticks.isRegular {
 		patience = floorOutlasts
 	}
-	switch isInDoubt := unfamiliar != nil && f.leader.progress.isBelow(f.floor); {
-	case !isInDoubt:
-	case unfamiliar.progress.grows() || c.hasSecondOpinion(): // it isn't just one stale broker
+	if p.grows() || c.hasSecondOpinion() { // it isn't just one stale broker
 		*f = newFrontier(now)
-	case now.Sub(unfamiliar.progress.movedAt) >= patience: // it may be, so keep the warning about a standstill
+	} else if now.Sub(p.movedAt) >= patience { // it may be, so keep the warning about a standstill
 		f.floor = 0
 	}
 }

@@ -407,7 +407,8 @@ func TestNoBrokerIsStaleAfterTheClusterWasRecreated(t *testing.T) {
 func TestOffsetsCostOneRequestPerRoundAndConnectionAndNoDial(t *testing.T) {
 	const rounds = 30
 	withKRaft(t, kraftOptions{roundTrip: 400 * time.Millisecond, adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
-		time.Sleep(3 * offsetsInterval / 2) // the first readings come sooner
+		time.Sleep(2 * offsetsInterval) // past the trials for idle records
+		time.Sleep(offsetsInterval / 2)
 		stub := k.stubs[2]
 		stub.Forget()
 		accepted := stub.Accepted()

@@ -19,8 +19,9 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	readAt := cn.progress.readAt
 	soon := readAt.Add(tickWithin)
 	nextRound := soon.nextMultipleOf(offsetsInterval)
-	hasHadRound := readAt.Sub(longAgo) >= offsetsInterval // a command ends sooner, and needs no trials
-	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && hasHadRound
+	// Trials are not urgent, so they delay neither a command, which ends before the first round, nor an inspection.
+	isQuiet := readAt.Sub(longAgo) >= offsetsInterval && len(b.yielding) == 0
+	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && isQuiet
 
 	switch {
 	case cn.isWithheld && readAt < cn.doubtedSince: // its last reading may just be older than the others

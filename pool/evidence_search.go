@@ -35,7 +35,7 @@ func (c *Cluster) hasOnlyOutdated() bool {
 }
 
 // searchIfDue starts a search if no offset grows, or if all connections are outdated. The caller holds c.mu.
-func (c *Cluster) searchIfDue(isStill bool, now instant) {
+func (c *Cluster) searchIfDue(now instant) {
 	minPause, maxPause := offsetsInterval, maxRetestPause
 	hasOnlyOutdated := c.hasOnlyOutdated()
 	if hasOnlyOutdated { // lookups are failing
@@ -45,7 +45,7 @@ func (c *Cluster) searchIfDue(isStill bool, now instant) {
 		maxPause = maxSearchPause
 	}
 
-	needsSearch := isStill || hasOnlyOutdated
+	needsSearch := c.frontier.isStill || hasOnlyOutdated
 	if needsSearch && !c.isSearching && c.frontier.search.isDue(now, minPause, maxPause) {
 		c.frontier.search.noteTry(now)
 		c.isSearching = true

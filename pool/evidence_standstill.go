@@ -50,21 +50,9 @@ func (t *ticks) noteGrowth(d time.Duration) {
 // sends no request.
 func (c *Cluster) StandsStill() bool { return c.standsStill.Load() }
 
-// isStill reports whether no offset grows, whatever the reason. The caller holds c.mu.
-func (c *Cluster) isStill(now instant) bool {
-	for cn := range c.conns() {
-		isRecent := now.Sub(cn.progress.readAt) < 2*offsetsInterval
-		if isRecent && cn.progress.grows() {
-			return false
-		}
-	}
-	f := &c.frontier
-	return f.leader != nil && f.readAt.Sub(f.movedAt) >= settleTime
-}
-
 // noteStandstill updates the result of [Cluster.StandsStill]. The caller holds c.mu.
-func (c *Cluster) noteStandstill(isStill bool) {
-	t := &c.frontier.ticks
+func (c *Cluster) noteStandstill() {
+	t, isStill := &c.frontier.ticks, c.frontier.isStill
 	switch wasStill := c.StandsStill(); {
 	case wasStill && !isStill:
 		c.standsStill.Store(false)
