@@ -19,8 +19,8 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	readAt := cn.progress.readAt
 	soon := readAt.Add(tickWithin)
 	nextRound := soon.nextMultipleOf(offsetsInterval)
-	// Trials are not urgent, so they delay neither a command, which ends before the first round, nor an inspection.
-	isQuiet := readAt.Sub(longAgo) >= offsetsInterval && len(b.yielding) == 0
+	// Trials are not urgent, so they delay neither a command, which ends before the first round, nor a verdict.
+	isQuiet := readAt >= max(longAgo.Add(offsetsInterval), c.prepareUntil)
 	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && isQuiet
 
 	switch {
