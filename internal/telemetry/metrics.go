@@ -60,7 +60,7 @@ func (m *Metrics) Handler() http.Handler {
 func (m *Metrics) Ready(ready func() bool) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "ready",
-		Help: "1 if the instance is ready, and 0 otherwise. An instance is ready if a broker has responded recently and the instance isn't shutting down.",
+		Help: "1 if the instance is ready, and 0 otherwise. An instance is ready if a broker has responded recently, its bootstrap addresses lead to one cluster, and it isn't shutting down.",
 	}, func() float64 { return zeroOrOne(ready()) }))
 }
 
