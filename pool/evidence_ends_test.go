@@ -1,0 +1,148 @@
+package pool
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The tests in this file check that each conclusion ends with its cause, and lasts while the cause does.
+
+// withoutIdleRecords runs a test on a cluster whose offset changes only if the test changes it.
+func withoutIdleRecords(t *testing.T, adjust []func(*Config), test func(*testing.T, *kraftCluster, *atomic.Int64)) {
+	t.Helper()
+	var offset atomic.Int64
+	offset.Store(1000)
+	options := kraftOptions{offsets: func(int32, int64) int64 { return offset.Load() }, adjust: adjust}
+	withKRaft(t, options, func(t *testing.T, k *kraftCluster) { test(t, k, &offset) })
+}
+
+// createTopics writes the records of one topic after each pause, for the duration d.
+func createTopics(offset *atomic.Int64, pause, d time.Duration) {
+	for range d / pause {
+		time.Sleep(pause)
+		offset.Add(9)
+	}
+}
+
+func (k *kraftCluster) requireNoDoubtFor(t *testing.T, d time.Duration) {
+	t.Helper()
+	require.Never(t, func() bool { return k.StandsStill() || k.Outdated() != nil }, d, time.Second)
+}
+
+// routeChoices returns ways to reach the three brokers.
+func routeChoices() map[string][]func(*Config) {
+	return map[string][]func(*Config){
+		"advertised":    nil,
+		"no discovery":  {withoutDiscovery},
+		"aliases":       {viaAliases},
+		"load balancer": {new(roundRobin).asOnlyWay, withoutDiscovery},
+	}
+}
+
+func TestNewTopicsAndARestoreCauseNoDoubtWithoutIdleRecords(t *testing.T) {
+	for name, adjust := range routeChoices() {
+		for _, topics := range []struct{ after, pause time.Duration }{
+			{0, 3 * time.Second}, {time.Minute, 3 * time.Second}, {time.Minute, 100 * time.Millisecond},
+		} {
+			t.Run(fmt.Sprint(name, topics), func(t *testing.T) {
+				withoutIdleRecords(t, adjust, func(t *testing.T, k *kraftCluster, offset *atomic.Int64) {
+					time.Sleep(topics.after)
+					createTopics(offset, topics.pause, 30*time.Second)
+					time.Sleep(settleTime)
+					k.requireNoDoubtFor(t, time.Minute)
+
+					offset.Store(500)
+					for _, stub := range k.stubs {
+						stub.Disconnect()
+					}
+					time.Sleep(pingInterval + 2*settleTime)
+					k.requireNoDoubtFor(t, time.Minute)
+				})
+			})
+		}
+	}
+}
+
+func TestWarningEndsOnceSingleChangesShowThatThereAreNoIdleRecords(t *testing.T) {
+	withoutIdleRecords(t, nil, func(t *testing.T, k *kraftCluster, offset *atomic.Int64) {
+		createTopics(offset, 100*time.Millisecond, time.Minute) // nothing tells this from idle records
+		for range maxStandstills {
+			time.Sleep(staleWithin)
+			require.True(t, k.StandsStill())
+			offset.Add(9)
+		}
+		time.Sleep(staleWithin)
+		k.requireNoDoubtFor(t, time.Minute)
+	})
+}
+
+func TestEachLossOfTheQuorumHasItsWarning(t *testing.T) {
+	for name, interval := range map[string]int64{"default idle records": 1, "one in five seconds": 10} {
+		t.Run(name, func(t *testing.T) {
+			working := func(_ int32, current int64) int64 { return current / interval }
+			withKRaft(t, kraftOptions{offsets: working}, func(t *testing.T, k *kraftCluster) {
+				time.Sleep(steadyAfter)
+				for range 2 * maxStandstills {
+					time.Sleep(staleWithin)
+					require.False(t, k.StandsStill())
+
+					lostAt := k.current() / interval
+					k.report(func(int32, int64) int64 { return lostAt })
+					time.Sleep(staleWithin)
+					require.Never(t, func() bool { return !k.StandsStill() }, time.Minute, time.Second)
+					k.report(working)
+				}
+			})
+		})
+	}
+}
+
+func TestLastBrokerIsOutdatedOnlyIfItLacksMoreThanAFewRecords(t *testing.T) {
+	for missing, isOutdated := range map[int64]bool{1: false, 2: false, tolerance: false, tolerance + 1: true} {
+		withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+			time.Sleep(time.Minute)
+			lostAt := k.current() + missing
+			k.report(func(node int32, _ int64) int64 {
+				return map[int32]int64{1: lostAt, 2: lostAt, 3: lostAt - missing}[node]
+			})
+			time.Sleep(staleWithin)
+			k.stubs[0].Down()
+			k.stubs[1].Down()
+			time.Sleep(5 * time.Minute)
+
+			require.Equal(t, isOutdated, acquire(t, k.Cluster).IsOutdated(), "%d records", missing)
+		})
+	}
+}
+
+// Kafka doesn't promise that the field stays an offset.
+func TestFloorEndsWithTheLastBrokerThatReportsOffsets(t *testing.T) {
+	withKRaft(t, kraftOptions{}, func(t *testing.T, k *kraftCluster) {
+		for i, stub := range k.stubs {
+			time.Sleep(time.Minute)
+			stub.Down()
+			k.report(func(node int32, current int64) int64 {
+				if int(node) <= i+1 {
+					return 7
+				}
+				return current
+			})
+			stub.Up()
+		}
+
+		time.Sleep(2 * pingInterval)
+		k.requireNoDoubtFor(t, time.Minute)
+	})
+}
+
+func TestRoundLeavesCallersAnIdleConnection(t *testing.T) {
+	withKRaft(t, kraftOptions{roundTrip: 100 * time.Millisecond, adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(2*offsetsInterval + 50*time.Millisecond - time.Since(k.began))
+		require.GreaterOrEqual(t, k.Stats().InUse, 2, "the round has begun")
+		require.Positive(t, k.Stats().Idle)
+	})
+}
