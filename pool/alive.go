@@ -111,7 +111,12 @@ func (l *Lease) noteBrokers(resp *kafkawire.MetadataResponse) {
 	defer c.mu.Unlock()
 
 	hasMovedSince := b.sighting.clusterID != "" && b.sighting.clusterID != resp.ClusterID
-	if !hasMovedSince || c.cfg.BootstrapOnly { // without discovery, dials make no sightings
+	if hasMovedSince && c.cfg.BootstrapOnly { // no id is pinned, so the pool follows this connection, and closes the others
+		c.retireConnections(b)
+		l.conn.epoch = b.epoch
+		b.conns = []*conn{l.conn}
+	}
+	if !hasMovedSince || c.cfg.BootstrapOnly {
 		c.noteSighting(b, resp, list)
 	}
 	if !isForeign(resp.ClusterID, c.id.get()) {
@@ -235,9 +240,6 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.expires = fresh.expires
 	cn.list = fresh.list
 	cn.listedAt = longAgo
-	if c.lister == cn {
-		c.lister = nil
-	}
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown
 	cn.identifiedUntil = longAgo

@@ -14,9 +14,10 @@ import (
 type freshness uint8
 
 const (
-	current  freshness = iota // nothing speaks against the connection
-	behind                    // another connection is ahead, and gets the lookups while it works
-	outdated                  // its coordinators must not be used
+	current   freshness = iota // nothing speaks against the connection
+	behind                     // another connection is ahead, and gets the lookups while it works
+	farBehind                  // the other is ahead by more than the tolerance, and gets them even while it is slow
+	outdated                   // its coordinators must not be used
 )
 
 // settleTime is how long a connection has to catch up, or to show that its offset grows, before the pool gives up on it.
@@ -69,14 +70,18 @@ func (c *Cluster) addrsWith(keep func(*broker) bool) (addrs []string) {
 func (c *Cluster) judge() {
 	now := c.clock.now()
 	c.surveyOffsets(now)
-	if _, isOpen := c.open[c.lister]; !isOpen {
+	if _, isOpen := c.open[c.lister]; !isOpen || c.lister.listedAt == longAgo { // it was closed or replaced
 		c.lister = nil
 	}
 
-	c.hasDoubts = slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.freshness != current })
+	doubted := 0
 	for _, b := range c.brokers {
 		c.judgeAddress(b, now)
+		if b.freshness != current {
+			doubted += len(b.conns)
+		}
 	}
+	c.doubted = doubted
 }
 
 // judgeAddress judges b's connections. An address is as good as its freshest connection, and lends no other. The caller

@@ -33,6 +33,12 @@ func (k *kraftCluster) requireNoDoubtFor(t *testing.T, d time.Duration) {
 	require.Never(t, func() bool { return k.StandsStill() || k.Outdated() != nil }, d, time.Second)
 }
 
+func (k *kraftCluster) disconnectAll() {
+	for _, stub := range k.stubs {
+		stub.Disconnect()
+	}
+}
+
 // routeChoices returns ways to reach the three brokers.
 func routeChoices() map[string][]func(*Config) {
 	return map[string][]func(*Config){
@@ -56,9 +62,7 @@ func TestNewTopicsAndARestoreCauseNoDoubtWithoutIdleRecords(t *testing.T) {
 					k.requireNoDoubtFor(t, time.Minute)
 
 					offset.Store(500)
-					for _, stub := range k.stubs {
-						stub.Disconnect()
-					}
+					k.disconnectAll()
 					time.Sleep(pingInterval + 2*settleTime)
 					k.requireNoDoubtFor(t, time.Minute)
 				})
@@ -144,5 +148,76 @@ func TestRoundLeavesCallersAnIdleConnection(t *testing.T) {
 		time.Sleep(2*offsetsInterval + 50*time.Millisecond - time.Since(k.began))
 		require.GreaterOrEqual(t, k.Stats().InUse, 2, "the round has begun")
 		require.Positive(t, k.Stats().Idle)
+	})
+}
+
+func TestLostQuorumKeepsItsWarningWhileConnectionsComeAndGo(t *testing.T) {
+	for name, adjust := range routeChoices() {
+		t.Run(name, func(t *testing.T) {
+			withKRaft(t, kraftOptions{adjust: adjust, roundTrip: 5 * time.Millisecond}, func(t *testing.T, k *kraftCluster) {
+				time.Sleep(time.Minute)
+				k.loseQuorum()
+				for range 2 * maxStandstills {
+					time.Sleep(time.Minute)
+					require.True(t, k.StandsStill())
+					k.disconnectAll()
+				}
+			})
+		})
+	}
+}
+
+func TestFloorEndsIfAProxyKeepsTheConnectionsDuringARestore(t *testing.T) {
+	withoutIdleRecords(t, nil, func(t *testing.T, k *kraftCluster, offset *atomic.Int64) {
+		createTopics(offset, time.Minute, 2*time.Minute)
+		offset.Store(500)
+		time.Sleep(staleWithin)
+		k.requireNoDoubtFor(t, time.Minute)
+	})
+}
+
+func TestReadsOfADoubtedConnectionKeepItFromExpiring(t *testing.T) {
+	shortIdleTime := func(cfg *Config) { cfg.MaxIdleTime = 2 * time.Second }
+	withKRaft(t, kraftOptions{adjust: []func(*Config){shortIdleTime}}, func(t *testing.T, k *kraftCluster) {
+		k.stall()
+		time.Sleep(time.Minute)
+		accepted := k.stubs[2].Accepted()
+		time.Sleep(5 * time.Minute)
+		require.Equal(t, accepted, k.stubs[2].Accepted())
+	})
+}
+
+func TestRetryGoesToABrokerThatIsBehindOnlyIfItLacksFewRecords(t *testing.T) {
+	for missing, leaves := range map[int64]bool{tolerance: true, tolerance + 1: false} {
+		offsets := func(node int32, _ int64) int64 { return 1000 - missing*min(1, int64(3-node)) }
+		withKRaft(t, kraftOptions{offsets: offsets}, func(t *testing.T, k *kraftCluster) {
+			time.Sleep(time.Minute + time.Second)
+			ahead := k.stubs[2].Addr()
+			require.Equal(t, map[string]bool{ahead: true}, k.choices(t))
+
+			retry, err := k.Acquire(t.Context(), Want{Avoid: []string{ahead}})
+			require.NoError(t, err)
+			defer retry.Release()
+			require.Equal(t, leaves, retry.Addr() != ahead, "%d records", missing)
+		})
+	}
+}
+
+// Nothing else would visit this address, because the pool still has a connection to its broker.
+func TestMoveEndsWhenAnAdvertisedAddressLeadsBack(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		m.point("east", eastAddr)
+		m.startPool(t)
+		m.point("east", westAddr)
+		held := acquire(t, m.Cluster)
+		_, err := m.Acquire(t.Context(), Want{})
+		require.Error(t, err)
+		held.Release()
+		time.Sleep(pingInterval)
+		requireOnlyProblem(t, m.Cluster, MixedClusters)
+
+		m.point("east", eastAddr)
+		time.Sleep(oneRound)
+		require.Empty(t, m.AddressProblems())
 	})
 }

@@ -78,7 +78,8 @@ func (c *Cluster) isOmitted(cn *conn) bool {
 func (c *Cluster) mayBeReplaced(b *broker, now instant) bool {
 	mustStay := func(cn *conn) bool { return !cn.wasOmitted || c.lister == nil || c.isOmitted(cn) }
 	isOldEnough := func(cn *conn) bool { return now.Sub(cn.opened) >= reconnectPause }
-	isInDoubt := !slices.ContainsFunc(b.conns, mustStay) || b.bootstrap && c.Mixed() != nil
+	isMixed := c.Mixed() != nil && (c.cfg.BootstrapOnly || c.comparison.problem != nil) // visits end the other cases
+	isInDoubt := !slices.ContainsFunc(b.conns, mustStay) || b.bootstrap && isMixed
 	return isInDoubt && slices.ContainsFunc(b.conns, isOldEnough)
 }
 
@@ -89,16 +90,16 @@ func (s *sharedList) equals(other *sharedList) bool {
 // omits reports whether s lacks the broker that cn leads to. If no broker advertises cn's address, as with a load balancer,
 // that may be any broker in cn's own list. A list that shares no address with cn's describes another listener or cluster.
 func (s *sharedList) omits(cn *conn) bool {
-	if cn.list == nil || cn.list == s || !overlap(cn.list.list, s.list) {
+	if cn.list == nil || cn.list == s {
 		return false
 	}
 	if addr := strings.ToLower(cn.Addr()); cn.list.list.has(addr) {
-		return !s.list.has(addr)
+		return !s.list.has(addr) && overlap(cn.list.list, s.list)
 	}
 
 	for listed := range cn.list.list {
 		if !s.list.has(listed) {
-			return true
+			return overlap(cn.list.list, s.list)
 		}
 	}
 	return false

@@ -69,6 +69,8 @@ func (f *frontier) freshnessOf(p *progress) freshness {
 	switch {
 	case wasBelowFloor && (standsStill || p.hasStalled):
 		return outdated
+	case standsStill && p.isBelow(f.highest):
+		return farBehind
 	case standsStill && p.offset < f.highest:
 		return behind
 	default:
@@ -102,6 +104,7 @@ func (f *frontier) noteNext(cn *conn, offset int64, now instant) {
 		f.ticks.noteTrial(hasMoved)
 	}
 
+	p.isUnfamiliar = p.isUnfamiliar || offset < p.offset // a proxy has kept the connection open
 	p.offset = offset
 	p.ahead = max(f.floor, f.highest)
 	p.readAt = now

@@ -9,8 +9,8 @@ import (
 // This file keeps the evidence on each connection up to date. The pool reads an idle connection when that is due, and a
 // busy one when it comes back.
 
-// offsetsInterval is the time between two rounds, in which the pool reads the offset on every connection. It needs up to
-// two rounds to notice a stale broker. The interval is a little shorter than two ping intervals, so that an idle broker
+// offsetsInterval is the time between two rounds, in which the pool reads the offset on the connections in use. It needs up
+// to two rounds to notice a stale broker. The interval is a little shorter than two ping intervals, so that an idle broker
 // gets this request instead of every second ping.
 const offsetsInterval = 2*pingInterval - time.Second
 
@@ -19,18 +19,20 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	readAt := cn.progress.readAt
 	soon := readAt.Add(tickWithin)
 	nextRound := soon.nextMultipleOf(offsetsInterval)
-	// Trials are not urgent, so they delay neither a command, which ends before the first round, nor a verdict.
-	isQuiet := readAt >= max(longAgo.Add(offsetsInterval), c.prepareUntil)
-	isOnTrial := cn == c.frontier.leader && c.frontier.ticks.trials > 0 && isQuiet
+
+	// The leader must grow before others can be outdated. Its trials aren't urgent, so a short command has none.
+	f := &c.frontier
+	mayRaiseFloor := c.doubted > 0 && f.floor == 0 && readAt == cn.progress.movedAt
+	isOnTrial := f.ticks.trials > 0 && readAt.Sub(longAgo) >= offsetsInterval
 
 	switch {
 	case cn.isWithheld && readAt < cn.doubtedSince: // its last reading may just be older than the others
 		return readAt
-	case isOnTrial:
+	case cn == f.leader && (mayRaiseFloor || isOnTrial) && readAt >= c.prepareUntil: // a verdict comes first
 		return soon
 	case cn.freshness != current: // the pause doubles while the doubt lasts
 		return min(nextRound, max(soon, readAt.Add(cn.doubtedFor())))
-	case c.hasDoubts || c.StandsStill() || c.keepsWarm(b): // an unused bootstrap address matters only if brokers fail
+	case c.doubted > 0 || c.StandsStill() || c.keepsWarm(b): // an unused bootstrap address matters only if brokers fail
 		return nextRound
 	default:
 		return endOfTime
@@ -56,8 +58,14 @@ func (l *Lease) read() closeReason {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
-	// A growing offset shows that this is no old machine. If it never stood still, only a lister can overrule the last one.
-	if hasGrown := offset > cn.progress.offset; hasGrown && (c.lister != nil || cn.progress.hasStood()) {
+	if len(b.conns) == 1 && c.keepsWarm(b) { // reads take the place of pings
+		cn.idleSince = now
+	}
+
+	// A growing offset shows that this is no old machine. Without a lister to object, it must have resumed or be steady.
+	p := &cn.progress
+	isConvincing := c.lister != nil || p.hasStood() || p.grows() && now.Sub(p.grewAt) >= steadyAfter
+	if offset > p.offset && isConvincing {
 		cn.wasOmitted = false
 	}
 	c.frontier.noteNext(cn, offset, now)

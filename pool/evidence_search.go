@@ -31,7 +31,7 @@ func (c *Cluster) hasSecondOpinion() bool {
 // hasOnlyOutdated reports whether the pool has connections, and all are outdated. The caller holds c.mu.
 func (c *Cluster) hasOnlyOutdated() bool {
 	isUsable := func(b *broker) bool { return len(b.conns) > 0 && b.freshness != outdated }
-	return c.hasDoubts && !slices.ContainsFunc(c.brokers, isUsable)
+	return c.doubted > 0 && !slices.ContainsFunc(c.brokers, isUsable)
 }
 
 // searchIfDue starts a search if no offset grows, or if all connections are outdated. The caller holds c.mu.
@@ -119,7 +119,7 @@ func (c *Cluster) visit(b *broker) (isBetter bool, err error) {
 
 	hasRoom := b.open()+b.dialing < c.cfg.MaxConnectionsPerBroker && !b.removed && !c.closed
 	if isAhead && hasRoom {
-		f.floor = max(f.floor, offset)
+		f.floor = max(f.floor, offset) // the cluster has moved on, although this connection has not shown it yet
 		cn.epoch = b.epoch
 		c.put(b, cn)
 	} else {

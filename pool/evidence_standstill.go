@@ -19,9 +19,10 @@ const (
 
 // ticks is what the pool knows about whether the controller writes idle records.
 type ticks struct {
-	isRegular   bool // it does
-	trials      int  // how many quick readings of the leader are still to come
-	standstills int  // how many standstills have begun since the offset last grew twice in a row
+	isRegular   bool  // it does
+	trials      int   // how many quick readings of the leader are still to come
+	floor       int64 // the floor when the last standstill began
+	standstills int   // how many standstills have begun since the offset last grew twice in a row
 }
 
 func (t *ticks) noteTrial(hasPassed bool) {
@@ -60,10 +61,13 @@ func (c *Cluster) noteStandstill() {
 			c.cfg.Logger.Info("the brokers are applying metadata again")
 		}
 	case wasStill || !isStill || !t.isRegular:
-	case t.standstills == maxStandstills:
+	case t.standstills == maxStandstills && t.floor != c.frontier.floor:
 		*t = ticks{}
 	default:
-		t.standstills++
+		if t.floor != c.frontier.floor { // otherwise the pool has only lost sight of the last one
+			t.standstills++
+		}
+		t.floor = c.frontier.floor
 		c.standsStill.Store(true)
 		c.cfg.Logger.Warn("no broker that coordsvc can reach is applying metadata, so results may be out of date; check the controllers, and the network between them and the brokers")
 	}

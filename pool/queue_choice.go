@@ -9,12 +9,13 @@ import "slices"
 const (
 	rankServing              = iota // Metadata lists the broker, or no broker has been discovered
 	rankAlias                       // a bootstrap address that Metadata does not list, while too few discovered brokers work
+	rankBehind                      // another broker has applied a few more metadata records, see evidence.go
 	rankCallerAvoids                // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback                    // a bootstrap address that Metadata does not list, while enough discovered brokers work
-	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid
-	rankBehind                      // another broker has applied newer metadata, see evidence.go
+	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid; or either of them, if it is behind
 	rankOutdated                    // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
+	rankFarBehind                   // another broker has applied many more records, but nothing proves yet that this one is outdated
 	rankCallerAvoidsOutdated        // an outdated broker that the caller has also asked to avoid
 	rankNone                        // worse than any broker; a search starts with this rank
 )
@@ -27,13 +28,15 @@ func (c *Cluster) rank(b *broker, want *Want, now instant) int {
 	switch {
 	case callerAvoids && isOutdated:
 		return rankCallerAvoidsOutdated
+	case b.freshness == farBehind:
+		return rankFarBehind
 	case b.health.avoid(now):
 		return rankAvoided
 	case isOutdated:
 		return rankOutdated
-	case b.freshness == behind:
+	case b.freshness == behind && !callerAvoids && !isFallback:
 		return rankBehind
-	case callerAvoids && isFallback:
+	case b.freshness == behind || callerAvoids && isFallback:
 		return rankCallerAvoidsFallback
 	case callerAvoids:
 		return rankCallerAvoids

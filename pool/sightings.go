@@ -15,8 +15,8 @@ import (
 
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the clusters section of the settings."
 
-// A sighting is what the latest connections to an address have found there. Each dial and visit renews it, and the pool
-// drops it when it starts over. [Cluster.mu] guards it.
+// A sighting is what the latest connections to an address have found there. Their Metadata responses and failed
+// dials renew it, and the pool drops it when it starts over. [Cluster.mu] guards it.
 type sighting struct {
 	clusterID string
 	list      brokerList
@@ -57,9 +57,6 @@ func (c *Cluster) noteSighting(b *broker, resp *kafkawire.MetadataResponse, list
 		c.addressChangedAt = s.at
 		c.pingAllAt = s.at // see [Cluster.isConfirmed]
 		c.wake()
-	}
-	if c.cfg.BootstrapOnly && before.clusterID != "" { // no id is pinned, so the pool follows the address
-		c.retireConnections(b)
 	}
 	c.noteProblems()
 }

@@ -15,7 +15,7 @@ import (
 // up to lateAfter, and a round leaves them an idle connection. The caller holds c.mu, and cn doesn't count as idle.
 func (c *Cluster) nextUpkeep(cn *conn, now instant) (instant, func(*Lease) closeReason) {
 	readDue := cn.readDue
-	isNeeded := c.waiters.Len() > 0 || c.idle == 0 && len(c.returning) > 0
+	isNeeded := c.waiters.Len() > 0 || c.idle <= c.doubted && len(c.returning) > 0
 	if cn.isWithheld {
 		readDue = longAgo
 	} else if isNeeded && readDue != endOfTime {

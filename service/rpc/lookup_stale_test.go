@@ -41,6 +41,25 @@ func TestNewProcessNeverBelievesAStaleBrokerThatItCanCompare(t *testing.T) {
 	}
 }
 
+func TestNewServiceWaitsForSlowBrokersInsteadOfAskingAStaleOne(t *testing.T) {
+	for _, age := range []time.Duration{0, 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			layout := layoutWithStaleBroker2()
+			move := layout.Alter
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				move(node, resp)
+				if resp.APIKey() == kafkawire.APIKeyFindCoordinator && node != 2 {
+					time.Sleep(2 * time.Second)
+				}
+			}
+			s := newLink(t, layout, time.Millisecond).service(t)
+			time.Sleep(age)
+
+			require.EqualValues(t, 3, lookUpKey(t, s).GetResult().GetCoordinator().GetNodeId(), age)
+		})
+	}
+}
+
 func TestFirstLookupInAHealthyClusterIsRepeatedAtMostOnce(t *testing.T) {
 	for _, recordsPerSecond := range []int64{0, 2, 10_000} {
 		t.Run(fmt.Sprint(recordsPerSecond, " records per second"), func(t *testing.T) {
