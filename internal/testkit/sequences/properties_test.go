@@ -211,7 +211,8 @@ func (r *trial) isEvidence(told response, c call, source *response) bool {
 	isEstablished := !told.link.established.IsZero() && told.link.established.Before(deadline)
 	isSameCluster := told.link.machine.cluster == source.link.machine.cluster
 	hasNewerLeaders := told.view.moves > source.view.moves
-	return isEstablished && told.at.Before(deadline) && isSameCluster && hasNewerLeaders
+	hasLasted := !told.link.isCut && told.link.machine.responds() // evidence ends with its connection
+	return isEstablished && hasLasted && told.at.Before(deadline) && isSameCluster && hasNewerLeaders
 }
 
 // checkCallUnderLoad checks a call at any moment of the sequence. It may fail, but not by blaming a working broker.
