@@ -49,6 +49,7 @@ type cluster struct {
 	began       time.Time
 	lastChange  time.Time     // idle records don't count
 	hasPaused   bool          // a longPause has passed before a change
+	wasWatched  bool          // watchedFor has reached a longPause at some time
 	watchedFor  time.Duration // how long the running service has seen the cluster work, since it last lost contact
 }
 

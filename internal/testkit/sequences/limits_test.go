@@ -37,7 +37,7 @@ var limits = []limit{
 		appliesTo: hasHadBadLuck,
 	},
 	{
-		reason:    "without idle records, nothing suggests that the same address also leads to a broker that is ahead",
+		reason:    "unless the service has seen idle records, nothing suggests that the same address also leads to a broker that is ahead",
 		allows:    []violation{oldCoordinator},
 		appliesTo: hasNoReasonToSearch,
 	},
@@ -76,12 +76,19 @@ func (r *trial) healthyPaths(f finding) []path {
 	})
 }
 
-// hidesHealthyBrokers reports whether no healthy broker has an address of its own. They are all behind the load
-// balancer, or behind an address at which the process is still connected to a replaced machine.
+// hidesHealthyBrokers reports whether the process knows no address that leads only to a healthy broker. They are all behind
+// the load balancer, or listed only by brokers behind it, or the process is still connected to the machine that they replaced.
 func (r *trial) hidesHealthyBrokers(f finding) bool {
+	used := keptPaths(f.call.process, f.call.began)
+	if f.source != nil {
+		used = append(used, path{addr: f.source.link.addr, machine: f.source.link.machine})
+	}
+	known := slices.Concat(r.pathsAt(r.bootstrapAddrs()), r.discoveredFrom(used))
+
 	for _, healthy := range r.healthyPaths(f) {
-		leadsToOldMachine := func(l *link) bool { return l.works() && l.addr == healthy.addr && l.machine != healthy.machine }
-		if healthy.addr != routes.BalancerAddr && !slices.ContainsFunc(f.call.process.links, leadsToOldMachine) {
+		leadsToOldMachine := func(p path) bool { return p.addr == healthy.addr && p.machine != healthy.machine }
+		isKnown := slices.Contains(known, healthy) || len(used) == 0
+		if isKnown && healthy.addr != routes.BalancerAddr && !slices.ContainsFunc(used, leadsToOldMachine) {
 			return false
 		}
 	}
@@ -124,7 +131,9 @@ func balancedLinks(c call, before time.Duration) []*link {
 }
 
 func hasNoReasonToSearch(r *trial, f finding) bool {
-	return !f.source.link.machine.cluster.hasIdleRecords && r.hidesHealthyBrokers(f)
+	c := f.source.link.machine.cluster
+	knowsIdleRecords := c.hasIdleRecords && (c.wasWatched || c != r.first)
+	return !knowsIdleRecords && r.hidesHealthyBrokers(f)
 }
 
 func looksStaleAfterGoingBack(r *trial, f finding) bool {

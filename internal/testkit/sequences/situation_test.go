@@ -34,7 +34,7 @@ func (w *world) situationOf(p *process) situation {
 		return s
 	}
 
-	kept := keptPaths(p)
+	kept := keptPaths(p, time.Now())
 	isUnlisted := func(c *cluster) bool { return !slices.Contains(clustersOf(listed), c) }
 	s.hasMoved = len(listed) > 0 && slices.ContainsFunc(clustersOf(kept), isUnlisted)
 	if s.hasMoved {
@@ -60,10 +60,10 @@ func (w *world) pathsAt(addrs []string) []path {
 	return paths
 }
 
-func keptPaths(p *process) []path {
+func keptPaths(p *process, at time.Time) []path {
 	var paths []path
 	for _, l := range p.links {
-		if l.works() && time.Since(l.opened) > keptAfter {
+		if l.works() && at.Sub(l.opened) > keptAfter {
 			paths = append(paths, path{addr: l.addr, machine: l.machine})
 		}
 	}

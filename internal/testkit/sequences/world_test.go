@@ -132,6 +132,7 @@ func (w *world) tick(running *process) {
 		w.first.watchedFor = 0
 	case w.first.hasQuorum:
 		w.first.watchedFor += idleInterval
+		w.first.wasWatched = w.first.wasWatched || w.first.watchedFor >= longPause
 	}
 }
 
