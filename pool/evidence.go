@@ -69,10 +69,10 @@ func (c *Cluster) addrsWith(keep func(*broker) bool) (addrs []string) {
 // judge works out all verdicts again from the evidence. The caller holds c.mu, and serves the queue afterward.
 func (c *Cluster) judge() {
 	now := c.clock.now()
-	c.surveyOffsets(now)
 	if _, isOpen := c.open[c.lister]; !isOpen || c.lister.listedAt == longAgo { // it was closed or replaced
 		c.lister = nil
 	}
+	c.surveyOffsets(now)
 
 	doubted := 0
 	for _, b := range c.brokers {

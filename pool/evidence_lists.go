@@ -21,14 +21,15 @@ import (
 const reconnectPause = 20 * time.Second
 
 // noteFirstList records the list of a new connection. An advertised address leads to the same broker as before, so its
-// last list shows whether this one has changed. That list also stands in if the dial has read none. The caller holds c.mu.
+// last list shows whether this one has changed. That list also stands in if the dial has read none. A connection
+// that looks just like an omitted one counts as omitted too. The caller holds c.mu.
 func (c *Cluster) noteFirstList(b *broker, cn *conn) {
 	first := cn.list
 	if b.newest != nil && b.sighting.list != nil && (first == nil || b.discovered) {
 		cn.list = b.newest.list
 	}
 	cn.wasOmitted = slices.ContainsFunc(b.conns, func(other *conn) bool {
-		return other.wasOmitted && other.list.equals(cmp.Or(first, cn.list))
+		return other.wasOmitted && other.list.equals(cmp.Or(first, cn.list)) && !other.progress.lags(&cn.progress)
 	})
 	if first != nil {
 		c.noteList(cn, first)
@@ -54,12 +55,12 @@ func (c *Cluster) noteList(cn *conn, list *sharedList) {
 // make the brokers that have joined since look cut off. The caller holds c.mu.
 func (c *Cluster) hasNewestList(cn *conn) bool {
 	switch {
-	case cn.wasOmitted:
-		return false
-	case c.lister == nil || c.lister.progress.lags(&cn.progress):
-		return true
+	case c.lister == nil:
+		return !cn.wasOmitted
+	case c.lister.progress.lags(&cn.progress):
+		return !cn.wasOmitted || cn.progress.grows()
 	default:
-		return !cn.progress.lags(&c.lister.progress) && !c.isOmitted(cn)
+		return !cn.wasOmitted && !cn.progress.lags(&c.lister.progress) && !c.isOmitted(cn)
 	}
 }
 

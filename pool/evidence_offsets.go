@@ -50,7 +50,7 @@ func (p *progress) lags(other *progress) bool {
 type frontier struct {
 	clusterID string
 	floor     int64 // the highest offset that has grown on any connection
-	highest   int64 // the highest offset on an open connection
+	highest   int64 // the highest offset on an open connection that the lister doesn't omit
 	leader    *conn // a connection that has reported the highest offset, or nil
 	isStill   bool  // no offset grows, whatever the reason
 	ticks     ticks
@@ -136,7 +136,7 @@ func (c *Cluster) surveyOffsets(now instant) {
 	for _, b := range c.brokers {
 		for _, cn := range b.conns {
 			p := &cn.progress
-			if p.offset > f.highest {
+			if p.offset > f.highest && !c.isOmitted(cn) {
 				f.highest = p.offset
 				f.leader = cn
 			}
@@ -150,7 +150,7 @@ func (c *Cluster) surveyOffsets(now instant) {
 		}
 	}
 	f.isStill = !grows && standsAt > 0 && standsAt+tolerance >= f.highest
-	if unfamiliar != nil && f.leader.progress.isBelow(f.floor) {
+	if unfamiliar != nil && f.highest+tolerance < f.floor {
 		c.doubtFloor(&unfamiliar.progress, now)
 	}
 }

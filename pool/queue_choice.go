@@ -15,8 +15,8 @@ const (
 	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid; or either of them, if it is behind
 	rankOutdated                    // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
-	rankFarBehind                   // another broker has applied many more records, but nothing proves yet that this one is outdated
 	rankCallerAvoidsOutdated        // an outdated broker that the caller has also asked to avoid
+	rankFarBehind                   // another broker has applied many more records, but nothing proves yet that this one is outdated
 	rankNone                        // worse than any broker; a search starts with this rank
 )
 

@@ -37,7 +37,7 @@ var limits = []limit{
 		appliesTo: hasHadBadLuck,
 	},
 	{
-		reason:    "unless the service has seen idle records, nothing suggests that the same address also leads to a broker that is ahead",
+		reason:    "unless the service has seen idle records, nothing suggests that a new connection would find a broker that is ahead",
 		allows:    []violation{oldCoordinator},
 		appliesTo: hasNoReasonToSearch,
 	},
@@ -97,7 +97,8 @@ func (r *trial) hidesHealthyBrokers(f finding) bool {
 
 func needsOffsetsWithZooKeeper(r *trial, f finding) bool {
 	from := f.source.link.machine
-	isStillListed := slices.Contains(from.cluster.truth.brokers, from.node)
+	listsIt := func(m *machine) bool { return m.sendsHeartbeats() && slices.Contains(m.view().brokers, from.node) }
+	isStillListed := slices.ContainsFunc(from.cluster.machines, listsIt) // a stale broker may be the one that does
 	return r.release == withZooKeeper && (isStillListed || r.hidesHealthyBrokers(f))
 }
 
@@ -133,7 +134,10 @@ func balancedLinks(c call, before time.Duration) []*link {
 func hasNoReasonToSearch(r *trial, f finding) bool {
 	c := f.source.link.machine.cluster
 	knowsIdleRecords := c.hasIdleRecords && (c.wasWatched || c != r.first)
-	return !knowsIdleRecords && r.hidesHealthyBrokers(f)
+	isAdvertised := func(p path) bool { return p.addr == r.advertisedAddr(c, p.machine.node) }
+	needsAlias := !r.route.NoDiscovery && !slices.ContainsFunc(r.healthyPaths(f), isAdvertised)
+	hasSecondOpinion := len(filter(r.situationOf(f.call.process).paths, isAdvertised)) > 1
+	return !knowsIdleRecords && (r.hidesHealthyBrokers(f) || needsAlias && hasSecondOpinion)
 }
 
 func looksStaleAfterGoingBack(r *trial, f finding) bool {
