@@ -15,7 +15,7 @@ import (
 // checks its own broker, see [batch.received].
 func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]Result, error) {
 	find := f.byPartition.find // calls findEach for the keys that must be sent
-	if !f.cluster.IsChecked() {
+	if !f.cluster.IsChecked() || !f.hasFound.Load() {
 		find = f.findFirst
 	}
 	results, err := find(ctx, p, keys)
@@ -28,8 +28,8 @@ func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]
 	return results, err
 }
 
-// findFirst is for the calls that begin before the pool has compared the bootstrap addresses. A long-running service does
-// that in the background, but a command may exit right after its first lookup.
+// findFirst is for the first calls, and for those that begin before the pool has compared the bootstrap addresses. A
+// long-running service does that in the background, but a command may exit right after its first lookup.
 func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Result, error) {
 	began := time.Now()
 	results, err := f.byPartition.find(ctx, p, keys)
@@ -38,6 +38,7 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 		return results, err
 	}
 
+	f.hasFound.Store(true)
 	waiting := ctx
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc

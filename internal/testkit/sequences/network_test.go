@@ -148,7 +148,7 @@ func (w *world) noteResponse(m *machine, r *kafkatest.Request) view {
 	switch {
 	case r.Key == kafkawire.APIKeyFindCoordinator:
 		l.process.lookups = append(l.process.lookups, told)
-	case r.Key == kafkawire.APIKeyAPIVersions && w.release == withKRaft:
+	case r.Key == kafkawire.APIKeyAPIVersions && w.release == withKRaft && r.Version >= 3: // older versions have no offset
 		l.process.offsets = append(l.process.offsets, told)
 	}
 	return told.view

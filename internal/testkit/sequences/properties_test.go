@@ -195,16 +195,19 @@ func (r *trial) checkUsesEvidence(c call) {
 	}
 }
 
-// isEvidence reports whether an offset showed the process in time that the source of a result was behind. A process
-// needn't wait for its other connections, except for those to the bootstrap addresses if there are several. It repeats
-// a lookup only once, because in a busy cluster, each new connection is ahead of the last.
+// isEvidence reports whether an offset showed the process in time that the source of a result was behind. Only its very
+// first lookup waits for other connections: for one to each bootstrap address, if there are several. It repeats that
+// lookup only once, because in a busy cluster, each new connection is ahead of the last.
 func (r *trial) isEvidence(told response, c call, source *response) bool {
+	isEarlierLookup := func(other response) bool { return !other.at.After(source.asked) }
+	isEarlierOffset := func(other response) bool { return other.link.addr == told.link.addr && other.at.Before(told.at) }
+	addrs := r.bootstrapAddrs()
+	isAwaited := len(addrs) > 1 && slices.Contains(addrs, told.link.addr) && !slices.ContainsFunc(c.process.offsets, isEarlierOffset)
+
 	deadline := source.at
-	isEarlierTry := func(first response) bool { return first.at.After(c.began) && !first.at.After(source.asked) }
-	if slices.ContainsFunc(c.process.lookups, isEarlierTry) {
+	if slices.ContainsFunc(c.process.lookups, isEarlierLookup) {
 		deadline = source.asked
-	}
-	if addrs := r.bootstrapAddrs(); len(addrs) > 1 && slices.Contains(addrs, told.link.addr) {
+	} else if isAwaited {
 		deadline = c.ended
 	}
 
