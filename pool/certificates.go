@@ -2,7 +2,6 @@ package pool
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
@@ -51,7 +50,9 @@ func (c *Cluster) beginHandshake(b *broker) *task {
 }
 
 func (c *Cluster) runHandshake(b *broker) {
-	cn, err := c.openTest(b.base, b)
+	// This ignores the pause after a refused login, or an expired certificate would go unnoticed. It costs at most one login,
+	// because a handshake that gets that far ends the doubt.
+	cn, err := c.connect(b.base, b, c.sight)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +60,7 @@ func (c *Cluster) runHandshake(b *broker) {
 	if err == nil {
 		b.visitSucceeded()
 		cn.Close()
-	} else if !errors.Is(err, errNoLogin) {
+	} else if b.base.Err() == nil {
 		c.dialFailed(b, err, c.clock.now())
 	}
 }

@@ -16,7 +16,7 @@ type freshness uint8
 const (
 	current   freshness = iota // nothing speaks against the connection
 	behind                     // another connection is ahead, and gets the lookups while it works
-	farBehind                  // the other is ahead by more than the tolerance, and gets them even while it is slow
+	farBehind                  // the other is ahead by more than the tolerance, and gets their retries too
 	outdated                   // its coordinators must not be used
 )
 

@@ -58,7 +58,7 @@ func (c *Cluster) hasNewestList(cn *conn) bool {
 	case c.lister == nil:
 		return !cn.wasOmitted
 	case c.lister.progress.lags(&cn.progress):
-		return !cn.wasOmitted || cn.progress.grows()
+		return !cn.wasOmitted || cn.progress.grows() && c.lister.progress.hasStood()
 	default:
 		return !cn.wasOmitted && !cn.progress.lags(&c.lister.progress) && !c.isOmitted(cn)
 	}

@@ -49,7 +49,7 @@ func (p *progress) lags(other *progress) bool {
 // frontier is how far the cluster's metadata has come. [Cluster.mu] guards it, and [Cluster.doubtFloor] says when it ends.
 type frontier struct {
 	clusterID string
-	floor     int64 // the highest offset that has grown on any connection
+	floor     int64 // the highest offset that has grown on a connection, or that a search has found
 	highest   int64 // the highest offset on an open connection that the lister doesn't omit
 	leader    *conn // a connection that has reported the highest offset, or nil
 	isStill   bool  // no offset grows, whatever the reason
@@ -69,7 +69,7 @@ func (f *frontier) freshnessOf(p *progress) freshness {
 	switch {
 	case wasBelowFloor && (standsStill || p.hasStalled):
 		return outdated
-	case standsStill && p.isBelow(f.highest):
+	case standsStill && p.isBelow(f.highest) && p.readAt.Sub(p.movedAt) < floorOutlasts: // later, suspect a caching proxy
 		return farBehind
 	case standsStill && p.offset < f.highest:
 		return behind

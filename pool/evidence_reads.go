@@ -20,7 +20,8 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	soon := readAt.Add(tickWithin)
 	nextRound := soon.nextMultipleOf(offsetsInterval)
 
-	// The leader must grow before others can be outdated. Its trials aren't urgent, so a short command has none.
+	// The pool reads the leader early for two reasons: only its growth can outdate the others, and only quick growth shows
+	// idle records. The latter isn't urgent, so it waits for the first round, which a short command never reaches.
 	f := &c.frontier
 	mayRaiseFloor := c.doubted > 0 && f.floor == 0 && readAt == cn.progress.movedAt
 	isOnTrial := f.ticks.trials > 0 && readAt.Sub(longAgo) >= offsetsInterval
@@ -28,7 +29,7 @@ func (c *Cluster) nextRead(b *broker, cn *conn) instant {
 	switch {
 	case cn.isWithheld && readAt < cn.doubtedSince: // its last reading may just be older than the others
 		return readAt
-	case cn == f.leader && (mayRaiseFloor || isOnTrial) && readAt >= c.prepareUntil: // a verdict comes first
+	case cn == f.leader && (mayRaiseFloor || isOnTrial) && readAt >= c.prepareUntil: // not during ok-to-stop
 		return soon
 	case cn.freshness != current: // the pause doubles while the doubt lasts
 		return min(nextRound, max(soon, readAt.Add(cn.doubtedFor())))
@@ -62,7 +63,8 @@ func (l *Lease) read() closeReason {
 		cn.idleSince = now
 	}
 
-	// A growing offset shows that this is no old machine. Without a lister to object, it must have resumed or be steady.
+	// A growing offset shows that the broker applies metadata, which ends an omission. If there is no lister that could omit
+	// it again, the pool waits for stronger evidence: growth after a standstill, or for a long time.
 	p := &cn.progress
 	isConvincing := c.lister != nil || p.hasStood() || p.grows() && now.Sub(p.grewAt) >= steadyAfter
 	if offset > p.offset && isConvincing {

@@ -12,7 +12,7 @@ const (
 	rankBehind                      // another broker has applied a few more metadata records, see evidence.go
 	rankCallerAvoids                // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback                    // a bootstrap address that Metadata does not list, while enough discovered brokers work
-	rankCallerAvoidsFallback        // such a bootstrap address, which the caller has also asked to avoid; or either of them, if it is behind
+	rankCallerAvoidsFallback        // two of these apply: a fallback address, avoided by the caller, behind
 	rankOutdated                    // the broker still responds, but it is cut off or stale
 	rankAvoided                     // the pool itself avoids the broker, see [health.avoid]
 	rankCallerAvoidsOutdated        // an outdated broker that the caller has also asked to avoid

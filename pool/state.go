@@ -66,7 +66,7 @@ type Cluster struct {
 	pingAllAt   instant // when something last gave reason to ping all brokers at once, such as a silent connection
 	frontier    frontier
 	lister      *conn // the connection with the newest broker list, or nil
-	doubted     int   // how many connections the addresses have that are not current
+	doubted     int   // the number of connections to addresses that are behind or outdated
 	isSearching bool  // a search of evidence_search.go is running
 
 	addressChangedAt instant // when a bootstrap address last began to lead to a cluster, except in its first sighting
