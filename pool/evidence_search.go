@@ -107,7 +107,7 @@ func (c *Cluster) visit(b *broker) (isBetter bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f, offset := &c.frontier, cn.firstOffset()
-	isStuck := f.leader != nil && !f.leader.progress.grows() && (f.leader.progress.hasStood() || f.leader.freshness == outdated)
+	isStuck := f.leader != nil && !f.leader.progress.grows() && (f.leader.progress.hasStood() || f.leader.progress.isBelow(f.floor))
 	isAhead := isStuck && offset > f.highest
 	isBehind := offset > 0 && offset < f.highest // its list lacks the brokers that have joined since
 	contradicts := func(other *conn) bool { return cn.list.omits(other) || other.wasOmitted && !cn.list.equals(other.list) }
