@@ -63,6 +63,7 @@ type broker struct {
 	epoch            int64 // raised by [Cluster.retireConnections]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
 	tending          int   // connections that the pool has taken for upkeep
+	needsReview      bool  // upkeep is due on a connection, or has disturbed the order of the idle ones
 	pingedAt         instant
 	state            brokerChange // the current state, see [broker.noteState]
 	previous         brokerChange

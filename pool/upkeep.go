@@ -40,12 +40,14 @@ func (c *Cluster) startDueUpkeep(b *broker, now instant) instant {
 	for _, cn := range b.conns { // those in use may be idle by then
 		if due, _ := c.nextUpkeep(cn, now); due > now {
 			next = min(next, due)
+		} else {
+			b.needsReview = true
 		}
 	}
-	if len(b.conns) == 1 && next != endOfTime { // the usual case, which needs no allocation
+	if !b.needsReview { // the usual case, which needs no allocation
 		return next
 	}
-
+	b.needsReview = false
 	for _, res := range c.takeAll(b) {
 		if due, work := c.nextUpkeep(res.Value(), now); due <= now {
 			c.tend(b, res, work)
