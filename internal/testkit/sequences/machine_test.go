@@ -106,34 +106,20 @@ func (m *machine) view() view {
 
 // serve responds from the machine's own view.
 func (m *machine) serve(r *kafkatest.Request) {
-	if !r.Conn.Sleep(m.roundTrip - time.Since(r.Arrived)) { // pipelined requests share a round trip
-		return
-	}
-	if r.Key == kafkawire.APIKeyDescribeACLs { // without an authorizer, the service looks up large calls by partition
-		r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
-		return
-	}
-
-	switch resp := r.DefaultAnswer().(type) {
-	case *kafkawire.APIVersionsResponse:
-		if resp.ErrorCode != kafkawire.ErrNone {
-			kafkatest.Default(r)
-			return
+	kafkatest.Simulate(r, m.roundTrip, func(answer kafkawire.Response) {
+		v := m.world.noteResponse(m, r)
+		switch resp := answer.(type) {
+		case *kafkawire.APIVersionsResponse:
+			resp.FinalizedFeaturesEpoch = v.offset
+		case *kafkawire.MetadataResponse:
+			if asksForAllTopics(r) {
+				resp.Topics = []kafkawire.MetadataTopic{{Name: "__consumer_offsets"}}
+			}
+			m.fillMetadata(resp, v)
+		case *kafkawire.FindCoordinatorResponse:
+			m.fillCoordinators(resp, v, r.Keys)
 		}
-		resp.FinalizedFeaturesEpoch = m.world.noteResponse(m, r).offset
-		r.Reply(resp)
-	case *kafkawire.MetadataResponse:
-		if asksForAllTopics(r) {
-			resp.Topics = []kafkawire.MetadataTopic{{Name: "__consumer_offsets"}}
-		}
-		m.fillMetadata(resp, m.world.noteResponse(m, r))
-		r.Reply(resp)
-	case *kafkawire.FindCoordinatorResponse:
-		m.fillCoordinators(resp, m.world.noteResponse(m, r), r.Keys)
-		r.Reply(resp)
-	default:
-		kafkatest.Default(r)
-	}
+	})
 }
 
 func asksForAllTopics(r *kafkatest.Request) bool {

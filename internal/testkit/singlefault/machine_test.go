@@ -64,31 +64,16 @@ func (m *machine) handleAll(h kafkatest.Handler) {
 // serve responds as a working broker does, from the machine's own view.
 func (m *machine) serve(r *kafkatest.Request) {
 	m.cluster.requests.Add(1)
-	if !r.Conn.Sleep(m.roundTrip - time.Since(r.Arrived)) { // pipelined requests share a round trip
-		return
-	}
-	if r.Key == kafkawire.APIKeyDescribeACLs { // without an authorizer, the service looks up large calls by partition
-		r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
-		return
-	}
-
-	switch resp := r.DefaultAnswer().(type) {
-	case *kafkawire.APIVersionsResponse:
-		if resp.ErrorCode != kafkawire.ErrNone {
-			kafkatest.Default(r)
-			return
+	kafkatest.Simulate(r, m.roundTrip, func(answer kafkawire.Response) {
+		switch resp := answer.(type) {
+		case *kafkawire.APIVersionsResponse:
+			resp.FinalizedFeaturesEpoch = m.view().offset
+		case *kafkawire.MetadataResponse:
+			m.view().fillMetadata(resp)
+		case *kafkawire.FindCoordinatorResponse:
+			m.view().fillCoordinators(resp, r.Keys)
 		}
-		resp.FinalizedFeaturesEpoch = m.view().offset
-		r.Reply(resp)
-	case *kafkawire.MetadataResponse:
-		m.view().fillMetadata(resp)
-		r.Reply(resp)
-	case *kafkawire.FindCoordinatorResponse:
-		m.view().fillCoordinators(resp, r.Keys)
-		r.Reply(resp)
-	default:
-		kafkatest.Default(r)
-	}
+	})
 }
 
 func (v *view) fillMetadata(resp *kafkawire.MetadataResponse) {
