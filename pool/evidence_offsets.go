@@ -155,8 +155,8 @@ func (c *Cluster) surveyOffsets(now instant) {
 	}
 }
 
-// doubtFloor ends the floor or the whole frontier once they seem to describe another cluster than the one that responds
-// now. No connection reaches the floor, and p is that of an unfamiliar one. The caller holds c.mu.
+// doubtFloor ends the floor or the whole frontier once the cluster seems to have been recreated or restored. It is called
+// when no connection reaches the floor, and p is the progress of an unfamiliar connection. The caller holds c.mu.
 func (c *Cluster) doubtFloor(p *progress, now instant) {
 	f := &c.frontier
 	patience := settleTime

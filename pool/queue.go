@@ -183,8 +183,8 @@ func (c *Cluster) takeFrom(b *broker, want *Want, now instant) grant {
 	return grant{b: b, res: res, when: now}
 }
 
-// takeAll takes all idle connections of b, the one that was used last at the end. puddle is a stack, so if they go back in
-// that order, the unused ones can expire. The caller holds c.mu.
+// takeAll takes all idle connections of b, least recently used first. puddle is a stack, so if they go back in that
+// order, the unused connections can expire. The caller holds c.mu.
 func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 	if b.idle == 0 {
 		return nil

@@ -50,7 +50,7 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 }
 
 // repeatDoubted asks again for the coordinators that came from a connection that has turned out to be behind. The pool
-// now lends one that is ahead, so this costs one round trip, even if the brokers were only an idle record apart.
+// now lends a connection that is ahead, so this costs one round trip, even if the brokers were only an idle record apart.
 func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result, since time.Time) ([]Result, error) {
 	usedAllTime := slices.ContainsFunc(results, func(r Result) bool { return r.Err != nil && r.Err.Retriable })
 	if usedAllTime { // a repeat would fail, so it is only for brokers that still haven't caught up

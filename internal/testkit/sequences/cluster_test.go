@@ -58,7 +58,7 @@ func (c *cluster) machine(node int32) *machine { return c.machines[node-1] }
 // tick does what the controller does in each idleInterval.
 func (c *cluster) tick() {
 	for _, m := range c.machines {
-		if m.sendsHeartbeats() || !c.hasQuorum { // a new controller starts all sessions anew
+		if m.sendsHeartbeats() || !c.hasQuorum { // a new controller restarts every broker's session timeout
 			m.lastHeartbeat = time.Now()
 		}
 		if time.Since(m.lastHeartbeat) >= sessionTimeout {

@@ -98,7 +98,7 @@ func (r *trial) hidesHealthyBrokers(f finding) bool {
 func needsOffsetsWithZooKeeper(r *trial, f finding) bool {
 	from := f.source.link.machine
 	listsIt := func(m *machine) bool { return m.sendsHeartbeats() && slices.Contains(m.view().brokers, from.node) }
-	isStillListed := slices.ContainsFunc(from.cluster.machines, listsIt) // a stale broker may be the one that does
+	isStillListed := slices.ContainsFunc(from.cluster.machines, listsIt) // even if only a stale broker lists it
 	return r.release == withZooKeeper && (isStillListed || r.hidesHealthyBrokers(f))
 }
 

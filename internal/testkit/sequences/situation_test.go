@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// keptAfter is the age at which a connection is one that the process keeps, and not one that only tests an address.
+// keptAfter is the age from which a connection counts as kept. A younger connection may only be testing an address.
 const keptAfter = 10 * time.Second
 
 // A path is an address, and a responding machine that a process can reach there.
