@@ -187,25 +187,20 @@ func TestReadsOfADoubtedConnectionKeepItFromExpiring(t *testing.T) {
 	})
 }
 
-// If the highest offset never grows, a proxy may have cached it. Retries must then get past a broker that fails lookups.
-func TestRetryAvoidsABrokerThatIsFarBehindOnlyAtFirst(t *testing.T) {
+func TestRetryAvoidsABrokerThatIsFarBehindAtAnyAge(t *testing.T) {
 	for missing, leaves := range map[int64]bool{tolerance: true, tolerance + 1: false} {
 		offsets := func(node int32, _ int64) int64 { return 1000 - missing*min(1, int64(3-node)) }
 		withKRaft(t, kraftOptions{offsets: offsets}, func(t *testing.T, k *kraftCluster) {
-			time.Sleep(offsetsInterval + 2*time.Second)
 			ahead := k.stubs[2].Addr()
-			require.Equal(t, map[string]bool{ahead: true}, k.choices(t))
+			for _, wait := range []time.Duration{offsetsInterval + 2*time.Second, time.Minute, 20 * time.Minute} {
+				time.Sleep(wait)
+				require.Equal(t, map[string]bool{ahead: true}, k.choices(t))
 
-			retryLeaves := func() bool {
 				retry, err := k.Acquire(t.Context(), Want{Avoid: []string{ahead}})
 				require.NoError(t, err)
-				defer retry.Release()
-				return retry.Addr() != ahead
+				require.Equal(t, leaves, retry.Addr() != ahead, "%d records, after %s", missing, wait)
+				retry.Release()
 			}
-			require.Equal(t, leaves, retryLeaves(), "%d records", missing)
-
-			time.Sleep(floorOutlasts)
-			require.True(t, retryLeaves())
 		})
 	}
 }

@@ -55,6 +55,9 @@ type frontier struct {
 	isStill   bool  // no offset grows, whatever the reason
 	ticks     ticks
 	search    retest
+	// mayBeCached is set if the highest offset has never grown and its broker keeps failing, as behind a proxy that
+	// answers ApiVersions from a cache. Lookups must not stay with that broker.
+	mayBeCached bool
 }
 
 // newFrontier returns the frontier of a cluster that the pool knows nothing about.
@@ -69,7 +72,7 @@ func (f *frontier) freshnessOf(p *progress) freshness {
 	switch {
 	case wasBelowFloor && (standsStill || p.hasStalled):
 		return outdated
-	case standsStill && p.isBelow(f.highest) && p.readAt.Sub(p.movedAt) < floorOutlasts: // later, suspect a caching proxy
+	case standsStill && p.isBelow(f.highest) && !f.mayBeCached:
 		return farBehind
 	case standsStill && p.offset < f.highest:
 		return behind
@@ -139,6 +142,7 @@ func (c *Cluster) surveyOffsets(now instant) {
 			if p.offset > f.highest && !c.isOmitted(cn) {
 				f.highest = p.offset
 				f.leader = cn
+				f.mayBeCached = f.floor == 0 && b.health.failedLookups.Load() > 1
 			}
 			if p.isUnfamiliar && (unfamiliar == nil || p.grows()) {
 				unfamiliar = cn

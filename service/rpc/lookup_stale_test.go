@@ -41,6 +41,40 @@ func TestNewProcessNeverBelievesAStaleBrokerThatItCanCompare(t *testing.T) {
 	}
 }
 
+// No offset ever grows here, so only their failures tell a broker behind a caching proxy from a healthy one.
+func TestLookupsLeaveTheBrokerThatIsAheadOnlyIfItKeepsFailing(t *testing.T) {
+	for delay, wantsOtherBroker := range map[time.Duration]bool{2 * time.Second: false, time.Hour: true} {
+		synctest.Test(t, func(t *testing.T) {
+			var isSlow atomic.Bool
+			layout := democluster.Scene("staging")
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				switch resp := resp.(type) {
+				case *kafkawire.APIVersionsResponse:
+					resp.FinalizedFeaturesEpoch = 1000 * int64(node)
+				case *kafkawire.FindCoordinatorResponse:
+					resp.Coordinators[0].NodeID = node
+					if node == 3 && isSlow.Load() {
+						select {
+						case <-time.After(delay):
+						case <-t.Context().Done():
+						}
+					}
+				}
+			}
+			s := newLink(t, layout, time.Millisecond).service(t)
+			time.Sleep(2 * time.Minute)
+			isSlow.Store(true)
+
+			for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
+				_, _ = s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"}) // these may time out
+			}
+			answeredBy := lookUpKey(t, s).GetResult().GetCoordinator().GetNodeId()
+			require.NotZero(t, answeredBy, delay)
+			require.Equal(t, wantsOtherBroker, answeredBy != 3, delay)
+		})
+	}
+}
+
 func TestNewServiceWaitsForSlowBrokersInsteadOfAskingAStaleOne(t *testing.T) {
 	for _, age := range []time.Duration{0, 2 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
