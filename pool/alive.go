@@ -28,7 +28,7 @@ import (
 // connection responds, the pool waits this long before it gives up on the old one.
 const oldConnGrace = 50 * time.Millisecond
 
-var errReplaced = errors.New("a new connection has replaced this one")
+var errReplaced = errors.New("coordsvc closed the connection, because a connection to this broker had gone silent")
 
 // needsPing reports whether to ping the broker before a request. The ping detects a hung broker, or a connection that a
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see

@@ -330,6 +330,7 @@ func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	if ln.broker == b && ln.isSlow() {
+		ln.conn.Abort(Closed, errReplaced)
 		ln.conn.Close()
 	}
 }
