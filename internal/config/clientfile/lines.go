@@ -57,6 +57,10 @@ func parse(content []byte) (map[string]entry, error) {
 		if strings.Contains(strings.Trim(key, "\x00"), "\x00") { // the config would be lost as an unknown one
 			return nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
 		}
+		if strings.ContainsFunc(key, func(r rune) bool { return r > unicode.MaxASCII }) {
+			return nil, &textfile.LineError{Line: i + 1, Reason: "has a config name that is not ASCII; if the line was appended to a UTF-16 file, " +
+				"save the file as UTF-8 and write the line again"}
+		}
 
 		found := entry{key: key, line: i + 1}
 		if keys[key] == forLibrdkafka || key == librdkafkaKeytab || librdkafka {

@@ -210,6 +210,25 @@ func TestClientFileInMixedEncodingsIsReadWholeOrRefused(t *testing.T) {
 	}
 }
 
+func TestLineAppendedToAUTF16FileIsRefused(t *testing.T) {
+	var inUTF16 strings.Builder
+	inUTF16.WriteString("\xff\xfe")
+	for _, letter := range "bootstrap.servers=b:1\r\n" {
+		inUTF16.WriteString(string(letter) + "\x00")
+	}
+	_, settings, mistakes := read(t, inUTF16.String())
+	require.Empty(t, mistakes)
+	require.Equal(t, []string{"kafka.brokers=b:1"}, settings)
+
+	for _, start := range []string{"", " ", "\n", "\r\n"} {
+		for _, end := range []string{"", "\n", "\r\n"} {
+			_, _, mistakes := read(t, inUTF16.String()+start+"security.protocol=SSL"+end)
+			require.Len(t, mistakes, 1, "%q %q", start, end)
+			require.Contains(t, mistakes[0], "line 2 has a config name that is not ASCII")
+		}
+	}
+}
+
 func TestJavaLibrdkafkaAndStrimziOAuthConfigsYieldTheSameSettings(t *testing.T) {
 	const sasl = "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	const module = "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
