@@ -3,8 +3,24 @@ package server
 import (
 	"errors"
 	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
 	"syscall"
 )
+
+// hasLocalName reports whether the Host header of r is a name that no web site can own. A site can let its name resolve
+// to 127.0.0.1 (DNS rebinding), and the browser then lets the site's pages read our responses. The gRPC port needs no such
+// check, because browsers speak HTTP/2 only over TLS, where the site's name doesn't match our certificate.
+func hasLocalName(r *http.Request) bool {
+	host := (&url.URL{Host: r.Host}).Hostname()
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	name := strings.ToLower(strings.TrimSuffix(host, "."))
+	return name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost")
+}
 
 // listenAt opens the listeners of one port. For the host localhost, these are both loopback addresses, because clients
 // resolve that name to either one, and some don't try the other. net.Listen would open only 127.0.0.1.

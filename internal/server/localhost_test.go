@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
 func TestLocalhostMeansBothLoopbackAddresses(t *testing.T) {
@@ -64,7 +66,7 @@ func TestConfigzAnswersOnlyOnLoopback(t *testing.T) {
 		"127.0.0.1:8081": 200, "[::1]:8081": 200, "[::ffff:127.0.0.1]:8081": 200, "192.0.2.1:8081": 403, "[2001:db8::1]:8081": 403,
 	} {
 		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(local)))
-		request := httptest.NewRequestWithContext(ctx, http.MethodGet, "/configz", nil)
+		request := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/configz", nil)
 		request.RemoteAddr = "127.0.0.6:40000" // as behind a sidecar
 		response := httptest.NewRecorder()
 		page(response, request)
@@ -72,6 +74,40 @@ func TestConfigzAnswersOnlyOnLoopback(t *testing.T) {
 		require.Equal(t, want, response.Code, local)
 		if want != http.StatusOK {
 			require.NotContains(t, response.Body.String(), "kafka-admin")
+		}
+	}
+}
+
+func TestOnlyProbesAndMetricsAnswerForTheNameOfAWebSite(t *testing.T) {
+	isLocalName := map[string]bool{
+		"localhost": true, "LocalHost.:80": true, "app.localhost:80": true, "127.0.0.1:80": true, "[::1]:80": true, "192.0.2.1": true,
+		"page.example:80": false, "localhost.page.example": false, "127.0.0.1.page.example": false, "notlocalhost": false,
+	}
+	for _, onlyLocalNames := range []bool{true, false} {
+		r := start(t, &fakeService{}, func(cfg *Config) {
+			cfg.OnlyLocalNames = onlyLocalNames
+			cfg.Metrics = telemetry.NewMetrics(telemetry.Build{}, false)
+			cfg.Settings = []byte("[]")
+		})
+		for host, isLocal := range isLocalName {
+			isRefused := func(at net.Addr, target string) bool {
+				request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+at.String()+target, nil)
+				require.NoError(t, err)
+				request.Host = host
+				request.Close = true
+				response, err := http.DefaultTransport.RoundTrip(request)
+				require.NoError(t, err)
+				require.NoError(t, response.Body.Close())
+				return response.StatusCode == http.StatusForbidden
+			}
+
+			for _, target := range []string{"/v1/coordinators/GROUP/a", "/console", "/docs"} {
+				require.Equal(t, onlyLocalNames && !isLocal, isRefused(r.HTTPAddr(), target), "%s%s", host, target)
+			}
+			require.Equal(t, !isLocal, isRefused(r.AdminAddr(), "/configz"), host)
+			for _, target := range []string{"/livez", "/readyz", "/metrics"} {
+				require.False(t, isRefused(r.AdminAddr(), target), "%s%s", host, target)
+			}
 		}
 	}
 }

@@ -90,9 +90,9 @@ func adminPages(cfg Config) map[string]http.HandlerFunc {
 	}
 	if cfg.Settings != nil {
 		pages["/configz"] = func(w http.ResponseWriter, r *http.Request) {
-			if !arrivedOnLoopback(r) {
+			if !arrivedOnLoopback(r) || !hasLocalName(r) {
 				writeStatus(w, newStatus(codes.PermissionDenied, "PERMISSION_DENIED",
-					"/configz answers only on a loopback address such as 127.0.0.1; use a port-forward, or run coordsvc config on the service's machine"))
+					"/configz answers only at localhost or a loopback address such as 127.0.0.1; use a port-forward, or run coordsvc config on the service's machine"))
 				return
 			}
 			writeJSON(w, http.StatusOK, cfg.Settings)

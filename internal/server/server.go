@@ -30,6 +30,9 @@ type Config struct {
 	// Server.GRPCAddr, HTTPAddr and AdminAddr return the actual addresses.
 	GRPCAddress, HTTPAddress, AdminAddress string
 
+	// OnlyLocalNames makes the REST port refuse a request unless its Host header has localhost or an IP address.
+	OnlyLocalNames bool
+
 	// Listen is the function that opens the gRPC, REST and admin ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
