@@ -33,7 +33,7 @@ func TestPasswordWithoutTLSPassesOnlyAProxyOnThisMachine(t *testing.T) {
 				require.NoError(t, err)
 				return
 			}
-			requireKind(t, err, SASLFailed, "another machine unencrypted")
+			requireKind(t, err, SASLFailed, "login would be sent unencrypted to ")
 			require.Zero(t, stub.Count(kafkawire.APIKeySaslAuthenticate))
 		})
 	}

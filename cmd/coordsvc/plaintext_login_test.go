@@ -36,7 +36,7 @@ func TestSecretGoesWithoutTLSOnlyIfTheUserSaysSo(t *testing.T) {
 	properties := testenv.File(t, "client.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=app\nsasl.password=hunter2")
 
 	for name, c := range map[string]struct{ file, flags, refusal string }{
-		"PLAIN":                    {remote + plainLogin + "}", "", "the PLAIN login would reach " + remoteBroker + " unencrypted"},
+		"PLAIN":                    {remote + plainLogin + "}", "", "the PLAIN login would be sent unencrypted to " + remoteBroker},
 		"OAUTHBEARER":              {remote + "sasl: {mechanism: OAUTHBEARER, token-file: '" + token + "'}}", "", "kafka.tls.enabled: false"},
 		"AWS_MSK_IAM":              {remote + "sasl: {mechanism: AWS_MSK_IAM, aws: {region: eu-west-1}}}", "", "SASL_PLAINTEXT"},
 		"one of two is remote":     {"kafka: {brokers: '" + localBroker + "," + remoteBroker + "', " + plainLogin + "}", "", remoteBroker},

@@ -1,34 +1,31 @@
 package kafkaconn
 
-import (
-	"fmt"
+import "github.com/coordsvc/coordsvc/internal/plaintext"
 
-	"github.com/coordsvc/coordsvc/internal/dns"
-)
-
-// needsTLS reports whether the login may go only to this machine, because anyone on the network could read its secret.
-func (cfg *Config) needsTLS() bool {
-	return cfg.SASL != nil && cfg.TLS == nil && !cfg.SASL.AllowPlaintext && mechanismOf(cfg.SASL.Mechanism).sendsSecret
-}
-
-// CheckPlaintext returns an error if a login at the broker addr would send its secret over the network without TLS. It
-// doesn't resolve names, so only "localhost" and loopback addresses count as this machine.
-func (cfg *Config) CheckPlaintext(addr string) error {
-	if !cfg.needsTLS() || dns.IsLoopbackAddr(cfg.DialAddr(addr)) {
+// CheckPlaintext returns an error if a login would send its secret to another machine without TLS. peer is the address
+// that the connection goes to.
+func (cfg *Config) CheckPlaintext(peer string) error {
+	if cfg.SASL == nil || !mechanismOf(cfg.SASL.Mechanism).sendsSecret {
 		return nil
 	}
-	return fmt.Errorf("the %s login would reach %s unencrypted; %s", cfg.SASL.Mechanism, addr, cfg.Named(plaintextAdvice))
+	route := plaintext.Route{Addr: peer, Encrypted: cfg.TLS != nil}
+	if err := route.Check("the "+cfg.SASL.Mechanism+" login", cfg.SASL.AllowPlaintext); err != nil {
+		return Advise(err, cfg.Named(plaintextAdvice))
+	}
+	return nil
 }
 
-// checkPlaintext is [Config.CheckPlaintext] for an open connection, whose peer is known. It protects the logins at brokers
-// that only Metadata names.
+// checkPlaintext is [Config.CheckPlaintext] for an open connection. It protects the logins at brokers that only Metadata
+// names.
 func (d *Dialer) checkPlaintext(c *Conn) error {
-	peerIsLocal := dns.IsLoopbackAddr(c.raw.RemoteAddr().String())
-	leadsElsewhere := d.cfg.Proxied && !dns.IsLoopbackAddr(d.target)
-	if !d.cfg.needsTLS() || peerIsLocal && !leadsElsewhere {
-		return nil
+	err := d.cfg.CheckPlaintext(c.raw.RemoteAddr().String())
+	if err == nil && d.cfg.Proxied { // the peer is only the proxy
+		err = d.cfg.CheckPlaintext(d.target)
 	}
-	return c.failLogin(Advise(fmt.Errorf("the %s login would reach another machine unencrypted", d.cfg.SASL.Mechanism), plaintextAdvice))
+	if err != nil {
+		return c.failLogin(err)
+	}
+	return nil
 }
 
 const plaintextAdvice = "use a TLS listener with kafka.tls.enabled: true, or accept the risk with kafka.tls.enabled: false or the protocol SASL_PLAINTEXT"
