@@ -22,7 +22,7 @@ const waysToConnect = `Connect in one of three ways (more in "coordsvc help sett
 Add --cluster=NAME if the service or your settings have several clusters.
 `
 
-const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
+const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file, but if they name two clusters, choose with --kafka-brokers or --server. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
 
 // printHelp prints the output of --help. Client commands, such as lookup, get a short page that omits their shared
 // flags. The other commands use kong's default format.

@@ -74,8 +74,6 @@ func TestMessagesAboutAnUnencryptedTokenMentionTheHTTPProxy(t *testing.T) {
 	require.Equal(t, exitOK, got.code, got)
 	require.Empty(t, got.err)
 
-	// With OAuth, a command fetches a token before it logs in to Kafka. Here the fetch uses plain HTTP, through the proxy in
-	// HTTP_PROXY. The command must warn that the token is unencrypted, and the warning must mention this proxy.
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +
@@ -89,23 +87,61 @@ func TestMessagesAboutAnUnencryptedTokenMentionTheHTTPProxy(t *testing.T) {
 	})
 }
 
-func TestCommandsWarnAboutLostTLSOnlyForTheClustersThatTheyUse(t *testing.T) {
-	simulate(t, func(t *testing.T, n network) {
-		const settings = "kafka: {brokers: 'SASL_SSL://%[1]s', sasl: {username: u, password: p}}\nclusters: {b: {brokers: '%[1]s'}}"
-		address := n.freeAddress(t)
-		flags := " --kafka-sasl-mechanism=SCRAM-SHA-512 --config=" + testenv.File(t, "file", fmt.Sprintf(settings, address))
+// Every secret that coordsvc sends to an address from its settings follows the same rule, in commands and in the service.
+func TestSecretLeavesThisMachineUnencryptedOnlyWithConsent(t *testing.T) {
+	kafkatest.SetProxy(t, "HTTP_PROXY", "http://127.0.0.1:1") // Go uses it for every host but a loopback address and "localhost"
+	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "api-key=hunter2")
+	const oauth = "--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=app --kafka-sasl-oauth-client-secret=hunter2 " +
+		"--kafka-sasl-oauth-token-endpoint-url="
 
-		for command, want := range map[string]int{
-			"lookup orders --cluster=b":                1,
-			"lookup orders --kafka-brokers=" + address: 1,
-			"clusters":                      1,
-			"config":                        1,
-			"config --terminal --cluster=b": 1,
-			"lookup orders":                 0,
-			"lookup orders --cluster=b --server=http://" + address: 0,
-		} {
-			got := n.coordsvc(t, strings.Fields(command+flags)...)
-			require.Equal(t, want, strings.Count(got.err, "TLS is off, because"), "%s: %s", command, got.err)
+	isExposedAt := map[string]bool{
+		oauth + "http://login.example":                      true,
+		oauth + "HTTP://192.0.2.1:8080":                     true,
+		oauth + "http://LOCALHOST:1":                        true, // through the proxy
+		oauth + "http://localhost:1":                        false,
+		oauth + "http://[::1]:1":                            false,
+		oauth + "https://login.example":                     false,
+		"--kafka-proxy=socks5://me:hunter2@proxy.example:1": true,
+		"--kafka-proxy=socks5://me:hunter2@127.0.0.1:1":     false,
+		"--kafka-proxy=socks5://proxy.example:1":            false,
+		"--tracing-endpoint=http://otel.example:4318":       true,
+		"--tracing-endpoint=http://127.0.0.1:4318":          false,
+		"--tracing-endpoint=https://otel.example:4318":      false,
+	}
+	consents := []struct {
+		flag, variable         string
+		coversLogin, coversAll bool
+	}{
+		{flag: "--kafka-tls-enabled"},
+		{flag: "--allow-plain-token=false", variable: "COORDSVC_ALLOW_PLAIN_TOKEN=true"},
+		{flag: "--kafka-tls-enabled=false", coversLogin: true},
+		{flag: "--allow-plain-token", coversAll: true},
+		{variable: "COORDSVC_ALLOW_PLAIN_TOKEN=true", coversAll: true},
+		{flag: "--config=" + testenv.File(t, "file", "allow-plain-token: true"), coversAll: true},
+	}
+
+	for setting, isExposed := range isExposedAt {
+		for _, consent := range consents {
+			isForTraces := strings.HasPrefix(setting, "--tracing")
+			isRefused := isExposed && !consent.coversAll && (isForTraces || !consent.coversLogin)
+			commands := []string{"config"} // it connects to nothing
+			if isRefused {
+				commands = append(commands, "serve")
+			}
+			if isRefused && !isForTraces {
+				commands = append(commands, "lookup orders")
+			}
+
+			for _, command := range commands {
+				simulate(t, func(t *testing.T, n network) {
+					args := strings.Fields(command + " --kafka-brokers=" + n.freeAddress(t) + " " + setting + " " + consent.flag)
+					got := commandLine{network: n, args: args, env: strings.Fields(consent.variable)}.run(t)
+
+					require.Equal(t, isRefused, got.code == exitUsage, "%s: %s", args, got.err)
+					require.Equal(t, isRefused, strings.Contains(got.err, "would be sent unencrypted"), "%s: %s", args, got.err)
+					require.NotContains(t, got.out+got.err, "hunter2")
+				})
+			}
 		}
-	})
+	}
 }

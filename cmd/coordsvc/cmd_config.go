@@ -38,11 +38,12 @@ Examples:
 // Run prints the settings of "coordsvc serve", even if some are invalid, because seeing them helps the user to find the
 // mistake. With --terminal, or a flag such as --server, it prints the settings of the client commands instead.
 func (c *configCmd) Run(inv *invocation) error {
-	if c.Terminal || len(c.given()) > 0 {
+	hasClientFlag := c.targetFlags != targetFlags{plainTokenFlag: c.plainTokenFlag}
+	if c.Terminal || hasClientFlag {
 		return c.showTerminal(inv)
 	}
 
-	loaded, mistakes := c.load(inv, requiredToServe...)
+	loaded, mistakes := c.load(inv, &c.targetFlags, requiredToServe...)
 	if mistakes == nil { // after an error, c.load has already printed the warnings
 		printWarnings(inv, loaded)
 	}
@@ -51,7 +52,7 @@ func (c *configCmd) Run(inv *invocation) error {
 	}
 
 	if mistakes != nil {
-		if terminal, _ := loaded.Terminal(nil); terminal.Server.Value != "" {
+		if terminal, _ := loaded.Terminal(); terminal.Server.Value != "" {
 			fmt.Fprintln(inv.err, "hint: these settings apply to serve; for the other commands, run coordsvc config --terminal")
 		}
 		return mistakes
@@ -101,8 +102,6 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 			return err
 		}
 		api.Close()
-	} else {
-		t.warnIfTLSIsLost(inv)
 	}
 	fmt.Fprintf(inv.err, "Commands connect to %s.\n", displayText(t.String()))
 	return nil
@@ -173,8 +172,8 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	return nil
 }
 
-// settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out, and so are
-// the defaults that would accept a risk if a file repeated them. Strings are quoted with strconv.Quote, whose output is
+// settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out, and so is
+// the default that would accept a risk if a file repeated it. Strings are quoted with strconv.Quote, whose output is
 // valid YAML and has no raw control characters or bidirectional marks.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
@@ -186,13 +185,10 @@ func settingsYAML(w io.Writer, entries []config.Entry) error {
 		if e.Value == "" || strings.Contains(e.Value, config.Redacted) {
 			comment = "# "
 		}
-		if e.IsDerivedDefault() {
-			comment, origin = "# ", "the default depends on authentication"
-		}
 		if e.Path == "kafka.tls.enabled" && e.Origin.Source == config.SourceDefault {
 			comment, origin = "# ", "default; writing false here allows unencrypted logins"
 		}
-		value := strconv.Quote(e.Value)
+		value := strconv.Quote(e.Saved())
 		if e.Type() == "boolean" || e.Type() == "integer" || e.Type() == "number" || e.Type() == "duration" {
 			value = e.Value
 		}

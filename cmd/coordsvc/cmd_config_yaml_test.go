@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,12 +22,27 @@ func TestConfigCommandEscapesInvisibleCharactersInYAMLOutput(t *testing.T) {
 	require.Contains(t, again.out, `server-name: "zürich\u202e\u2066\U000e0001"`)
 }
 
-func TestSavedSettingsOpenTheAPIOnlyIfTheUserHasSetItsAddress(t *testing.T) {
-	inImage := commandLine{args: []string{"config", "-o", "yaml", "--kafka-brokers=a:1", "--grpc-address=:9090"}, env: []string{"COORDSVC_IN_IMAGE=true"}}.run(t)
-	require.Contains(t, inImage.out, `# address: ":8080"`)
+func TestSavedAddressesFollowALaterChangeOfTheAuthentication(t *testing.T) {
+	const inImage = "COORDSVC_IN_IMAGE=true"
+	for _, savedWith := range [][]string{nil, {inImage}} {
+		saved := commandLine{args: strings.Fields("config -o yaml --kafka-brokers=a:1 --grpc-address=9099"), env: savedWith}.run(t)
+		load := commandLine{args: []string{"config", "--config", testenv.File(t, "written.yaml", saved.out)}}
 
-	again := coordsvc(t, "config", "--config", testenv.File(t, "written.yaml", inImage.out))
+		again := load.run(t)
+		require.Zero(t, again.code, again.err)
+		require.Regexp(t, `(?m)^http.address +localhost:8080 `, again.out)
+		require.Regexp(t, `(?m)^grpc.address +localhost:9099 `, again.out)
+
+		load.env = []string{inImage}
+		require.Regexp(t, `(?m)^grpc.address +:9099 `, load.run(t).out)
+	}
+}
+
+func TestSavedPathsWorkInAnyDirectory(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("client.properties", []byte("bootstrap.servers=a:1\n"), 0o600))
+	saved := coordsvc(t, "config", "-o", "yaml", "--command-config=client.properties")
+
+	again := coordsvc(t, "config", "--config", testenv.File(t, "written.yaml", saved.out))
 	require.Zero(t, again.code, again.err)
-	require.Regexp(t, `(?m)^http.address +localhost:8080 +default$`, again.out)
-	require.Regexp(t, `(?m)^grpc.address +:9090 +file `, again.out)
 }

@@ -26,7 +26,7 @@ type demoCmd struct {
 
 // Help returns the text that kong shows under the usage.
 func (demoCmd) Help() string {
-	return `The Kafka cluster is simulated inside this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address, or publish a port of the container image. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
+	return `The Kafka cluster is simulated inside this process. Only this machine can reach the service, unless you give --http-address or --grpc-address a host such as 0.0.0.0, set --admin-address, or publish a port of the container image. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
 
 The demo also takes --config and the flags of "coordsvc serve --help", except those for Kafka, TLS, authentication and tracing.
 
@@ -43,7 +43,7 @@ var demoKeys = []string{"orders", "payments", "shipping", "invoices", "search-in
 // Run starts the simulated cluster and the service, prints their addresses and some commands to try, and waits for
 // Ctrl-C.
 func (c *demoCmd) Run(inv *invocation) error {
-	loaded, err := c.load(inv)
+	loaded, err := c.load(inv, new(targetFlags))
 	if err != nil {
 		return err
 	}

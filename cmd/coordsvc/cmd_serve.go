@@ -13,13 +13,14 @@ var requiredToServe = []string{"kafka.brokers"}
 
 type serveCmd struct {
 	settingsFlags
+	plainTokenFlag
 }
 
 // Help returns the text that kong shows under the usage.
 func (serveCmd) Help() string {
 	return `The service starts even if Kafka is down, and answers calls as soon as it reaches a broker. SIGTERM and Ctrl-C let the calls in flight finish; a second signal stops the service immediately.
 
-Without authentication, only this machine can call the API, unless you set --http-address and --grpc-address, or publish a port of the container image.
+Without authentication, only this machine can call the API, unless you give --http-address and --grpc-address a host such as 0.0.0.0, or publish a port of the container image.
 
 Examples:
 
@@ -30,7 +31,7 @@ Examples:
 
 // Run runs the service until a signal stops it.
 func (c *serveCmd) Run(inv *invocation) error {
-	loaded, err := c.load(inv, requiredToServe...)
+	loaded, err := c.load(inv, &targetFlags{plainTokenFlag: c.plainTokenFlag}, requiredToServe...)
 	if err != nil {
 		return err
 	}

@@ -19,34 +19,30 @@ import (
 func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *testing.T) {
 	t.Parallel()
 	const (
-		demo    = "COORDSVC_SERVER=$url "
-		brokers = "COORDSVC_KAFKA_BROKERS="
-		inFile  = "config.yaml:1 names other brokers"
+		demo     = "COORDSVC_SERVER=$url "
+		brokers  = "COORDSVC_KAFKA_BROKERS="
+		personal = "XDG_CONFIG_HOME=$dir"
+		refusal  = "points to the demo, but file "
 	)
 	for name, c := range map[string]struct {
 		env, flags, file string
 		says             string // part of the expected error; empty if the commands must succeed
 	}{
-		"brokers in a variable":           {env: demo + brokers + "$other", says: "unset one of them"},
-		"--server and a brokers variable": {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
-		"demo brokers mixed with others":  {env: brokers + "$own,$other", flags: "--server $url", says: "names other brokers"},
-		"a properties file":               {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: "unset one of them"},
-		"a settings file":                 {env: demo + "COORDSVC_CONFIG=$file", file: "kafka: {brokers: '$other'}", says: inFile},
-		"a settings file as a flag":       {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: inFile},
-		"the personal file":               {env: demo + "XDG_CONFIG_HOME=$dir", file: "kafka: {brokers: '$other'}", says: inFile},
-		"a named cluster":                 {env: demo + "COORDSVC_CONFIG=$file", file: "clusters: {prod: {brokers: '$other'}}", says: inFile},
-		"a current cluster":               {env: demo + "COORDSVC_CLUSTER=prod", says: `there is no cluster "prod"`},
-		"another service":                 {env: demo + "COORDSVC_CONFIG=$file", file: "server: http://$other", says: "names another service"},
-		"the demo in the file":            {flags: "--config $file", file: "{server: '$url', kafka: {brokers: '$other'}}", says: "remove the demo from the file"},
-		"the demo's brokers left over":    {env: brokers + "$own", flags: "--command-config $file", file: "bootstrap.servers=$other", says: "would replace all bootstrap servers"},
+		"brokers in a variable":        {env: demo + brokers + "$other", says: "than environment COORDSVC_KAFKA_BROKERS"},
+		"a settings file":              {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: "than file "},
+		"the personal file":            {env: demo + personal, file: "kafka: {brokers: '$other'}", says: refusal},
+		"a named cluster":              {env: demo + personal, file: "clusters: {prod: {brokers: '$other'}}", says: refusal},
+		"another service":              {env: demo + personal, file: "server: http://$other", says: refusal},
+		"the demo's brokers left over": {env: brokers + "$own " + personal, file: "kafka: {brokers: '$other'}", says: refusal},
+		"the demo in the file":         {flags: "--config $file", file: "{server: '$url', kafka: {brokers: '$other'}}", says: refusal},
+		"a current cluster":            {env: demo + "COORDSVC_CLUSTER=prod", says: `there is no cluster "prod"`},
 
 		"only COORDSVC_SERVER":         {env: demo},
 		"an empty variable":            {env: demo + brokers},
 		"a file without brokers":       {env: demo + "COORDSVC_CONFIG=$file", file: "server: $url/"},
 		"only the demo's brokers":      {env: brokers + "$own"},
-		"the demo and its brokers":     {env: brokers + "$own", flags: "--server $url"},
-		"the demo's brokers as a URL":  {env: brokers + "PLAINTEXT://localhost:$port", flags: "--server $url"},
-		"the demo as a flag":           {env: demo + "COORDSVC_CONFIG=$file", flags: "--server $url", file: "kafka: {brokers: '$other'}"},
+		"the demo and its brokers":     {env: demo + personal, file: "kafka: {brokers: 'PLAINTEXT://localhost:$port'}"},
+		"the demo as a flag":           {env: brokers + "$other " + personal, flags: "--server $url", file: "kafka: {brokers: '$other'}"},
 		"the demo's brokers as a flag": {env: brokers + "$other", flags: "--kafka-brokers $own"},
 		"the demo as a named cluster":  {flags: "--config $file --cluster demo", file: "clusters: {demo: {brokers: '$own'}, prod: {brokers: '$other'}}"},
 	} {

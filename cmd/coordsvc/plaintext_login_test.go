@@ -44,11 +44,11 @@ func TestSecretGoesWithoutTLSOnlyIfTheUserSaysSo(t *testing.T) {
 		"flag drops the prefix":    {"kafka: {brokers: 'SASL_SSL://k:1', " + plainLogin + "}", "--kafka-brokers=" + remoteBroker, remoteBroker},
 		"named cluster":            {"kafka: {" + plainLogin + "}\n" + named, "", "clusters.b.tls.enabled: false"},
 		"mapped to a remote":       {"kafka: {brokers: 'localhost:1', address-map: 'localhost:1=" + remoteBroker + "', " + plainLogin + "}", "", "unencrypted"},
-		"saved default":            {"kafka:\n  brokers: " + remoteBroker + "\n  " + plainLogin + "\n  tls:\n    enabled: false # default\n", "", "unencrypted"},
 		"protocol without a login": {remote + "properties-file: '" + noLogin + "', " + plainLogin + "}", "", "unencrypted"},
 
 		"protocol, with the login elsewhere": {remote + "properties-file: '" + onlyProtocol + "', " + plainLogin + "}", "", ""},
 		"setting":                            {remote + "tls: {enabled: false}, " + plainLogin + "}", "", ""},
+		"setting with a comment":             {"kafka:\n  brokers: " + remoteBroker + "\n  " + plainLogin + "\n  tls:\n    enabled: false # default\n", "", ""},
 		"flag":                               {remote + plainLogin + "}", "--kafka-tls-enabled=false", ""},
 		"prefix":                             {"kafka: {brokers: 'SASL_PLAINTEXT://" + remoteBroker + "', " + plainLogin + "}", "", ""},
 		"properties file":                    {remote + "properties-file: '" + properties + "'}", "", ""},

@@ -191,7 +191,7 @@ func TestConnectionFlagsOverrideEnvVarsWhichOverrideTheConfigFile(t *testing.T) 
 		{"", "SERVER=http://env TOKEN=secret", "--server=http://flag", `server +http://flag .*\ntoken +\S+ +environment`},
 		{"", "SERVER=http://env CLUSTER=eu", "--kafka-brokers=a:1", `the brokers \(flag`},
 		{"", "KAFKA_BROKERS=a:1", "--server=http://flag", `the service \(flag`},
-		{"", "KAFKA_BROKERS=a:1 SERVER=http://env", "", `but COORDSVC_KAFKA_BROKERS names brokers`},
+		{"", "KAFKA_BROKERS=a:1 SERVER=http://env", "", `than environment COORDSVC_KAFKA_BROKERS`},
 		{"server: http://file", "KAFKA_BROKERS=a:1", "", `the brokers \(environment`},
 		{clusters + "cluster: eu", "", "", `clusters.eu.brokers +eu:1 (?s:.*)of the cluster eu`},
 		{clusters + "cluster: eu", "CLUSTER=US", "", `of the cluster us`},

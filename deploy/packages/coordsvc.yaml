@@ -266,20 +266,20 @@ lookup:
 
 # gRPC port.
 grpc:
-  # Address of the gRPC port, as host:port. With authentication, or in the container image, the
-  # default is :9090 instead. With the host 0.0.0.0 or without a host, coordsvc listens on all
-  # addresses, so other machines can connect. Port 0 selects a free port.
-  #address: "localhost:9090"
+  # Address of the gRPC port, as host:port. Without a host, it means localhost, or all addresses
+  # with authentication or in the container image. The host 0.0.0.0 lets other machines connect even
+  # without authentication. Port 0 selects a free port.
+  #address: ":9090"
 
   # Serve gRPC reflection, which lets tools such as grpcurl discover the API.
   #reflection: true
 
 # REST port.
 http:
-  # Address of the REST port, as host:port. With authentication, or in the container image, the
-  # default is :8080 instead. With the host 0.0.0.0 or without a host, coordsvc listens on all
-  # addresses, so other machines can connect.
-  #address: "localhost:8080"
+  # Address of the REST port, as host:port. Without a host, it means localhost, or all addresses
+  # with authentication or in the container image. The host 0.0.0.0 lets other machines connect even
+  # without authentication.
+  #address: ":8080"
 
   # Serve the console for operators (/console) on the REST port.
   #console: true

@@ -32,7 +32,7 @@ type credentialProbe func(*testing.T, *rotation) usesVersion
 type usesVersion func(*secretVersion) bool
 
 func (r *rotation) brokerAuth() (func() *tls.Config, *pool.SASL) {
-	secure, sasl, err := brokerAuth(r.settings, r.logger)
+	secure, sasl, err := brokerAuth(r.settings.Kafka, r.logger)
 	require.NoError(r.t, err)
 	return secure, sasl
 }

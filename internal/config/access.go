@@ -44,7 +44,7 @@ func (l *Loaded) emptyAt(path string, blank []located) (Origin, bool) {
 		return origin, s.format(&l.Settings) == ""
 	}
 	if slices.Contains(l.environ, s.Env()+"=") {
-		return Origin{SourceEnv, s.Env()}, true
+		return Origin{Source: SourceEnv, Name: s.Env()}, true
 	}
 	if i := slices.IndexFunc(blank, hasPath(path)); i >= 0 {
 		return blank[i].origin, true

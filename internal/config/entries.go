@@ -2,6 +2,8 @@ package config
 
 import (
 	"cmp"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/redact"
@@ -15,6 +17,21 @@ type Entry struct {
 	// Value is the value in a form that Load accepts, except that any secret in it is replaced by Redacted.
 	Value  string
 	Origin Origin
+	// KeptLocal is true for an API address that has the host localhost only because the service has no authentication.
+	KeptLocal bool
+}
+
+// Saved returns the value to write into a settings file, which must mean the same in any directory, and must follow a later
+// change of the authentication.
+func (e Entry) Saved() string {
+	if e.KeptLocal {
+		return strings.TrimPrefix(e.Value, localhost)
+	}
+	path, isRelative := e.relativePath(e.Value)
+	if directory, err := os.Getwd(); isRelative && err == nil {
+		return redact.Join(directory, path)
+	}
+	return e.Value
 }
 
 // Name returns the setting's full path, such as kafka.brokers or clusters.NAME.brokers.
@@ -59,5 +76,5 @@ func (l *Loaded) entry(s *Setting) Entry {
 		value = Redacted
 	}
 	value = redact.Text(value)
-	return Entry{Setting: s, Cluster: l.Cluster, Value: value, Origin: l.origins[s.Path]}
+	return Entry{Setting: s, Cluster: l.Cluster, Value: value, Origin: l.origins[s.Path], KeptLocal: slices.Contains(l.keptLocal, s.Path)}
 }

@@ -36,7 +36,7 @@ func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 			})
 			continue
 		}
-		values = append(values, located{table[i].Path, raw{text: value}, Origin{SourceEnv, name}})
+		values = append(values, located{table[i].Path, raw{text: value}, Origin{Source: SourceEnv, Name: name}})
 	}
 	return values, mistakes
 }

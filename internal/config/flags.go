@@ -80,7 +80,7 @@ func (f *Flags) values() []located {
 		if s.Type() == "list" {
 			text = strings.Join(given, ",")
 		}
-		values = append(values, located{s.Path, raw{text: text}, Origin{SourceFlag, "--" + s.Flag()}})
+		values = append(values, located{s.Path, raw{text: text}, Origin{Source: SourceFlag, Name: "--" + s.Flag()}})
 	}
 	return values
 }

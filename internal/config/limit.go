@@ -246,16 +246,16 @@ func saslExtensions() Limit {
 	}
 }
 
-// listenAddress allows host:port. It also allows a bare port or Java's *:8080, which both listen on all addresses.
+// listenAddress allows host:port. It also allows a bare port, and Java's *:8080 for all addresses.
 func listenAddress() Limit {
 	return Limit{
 		Syntax: "host:port",
 		spell: func(text string) string {
-			address := strings.TrimPrefix(spelling.Plain(text), "*")
+			address := spelling.Plain(text)
 			if isPort(address) {
 				return ":" + address
 			}
-			return address
+			return strings.Replace(address, "*:", "0.0.0.0:", 1)
 		},
 		check: func(value any) error {
 			return checkListenAddress(value.(string))

@@ -25,6 +25,8 @@ type Origin struct {
 	// Name is the flag with its dashes, the variable, or the file and line (coordsvc.yaml:12).
 	// It is empty for a default.
 	Name string
+
+	hint string // is added to every error about the value
 }
 
 // String describes the origin for messages, for example "flag --kafka-brokers" or "file coordsvc.yaml:12".
@@ -46,12 +48,13 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
+	reason := e.Reason + e.Origin.hint
 	switch {
 	case e.Setting == "":
-		return fmt.Sprintf("%s: %s", e.Origin, e.Reason)
+		return fmt.Sprintf("%s: %s", e.Origin, reason)
 	case e.Origin.Name == "":
-		return fmt.Sprintf("%s: %s", e.Setting, e.Reason)
+		return fmt.Sprintf("%s: %s", e.Setting, reason)
 	default:
-		return fmt.Sprintf("%s (%s): %s", e.Setting, e.Origin, e.Reason)
+		return fmt.Sprintf("%s (%s): %s", e.Setting, e.Origin, reason)
 	}
 }

@@ -31,7 +31,8 @@ func TestFlagsEnvVarsAndYAMLAcceptTheSameSpellingsOfAValue(t *testing.T) {
 		{"limits.max-waiting-keys", []string{"2000000", "2_000_000", "2e+06", " 2000000 "}, "2000000"},
 		{"tracing.sample-ratio", []string{"0.1", "10%", ".1", "10 %"}, "0.1"},
 		{"auth.token-file", []string{"/etc/tokens", `"/etc/tokens"`, "/etc/tokens "}, "/etc/tokens"},
-		{"http.address", []string{":8888", "8888", "*:8888", " :8888 "}, ":8888"},
+		{"http.address", []string{":8888", "8888", " :8888 "}, "localhost:8888"},
+		{"http.address", []string{"0.0.0.0:8888", "*:8888"}, "0.0.0.0:8888"},
 		{"tracing.endpoint", []string{"http://otel:4318", "http://otel:4318\n", `"http://otel:4318"`}, "http://otel:4318"},
 		{"kafka.brokers", []string{
 			"a:1,b:2", "a:1, b:2,", "a:1 b:2", "a:1;b:2", "a:1\nb:2\n", "a:1,,b:2", ",a:1,b:2", `"a:1,b:2"`, `"a:1","b:2"`, `["a:1", "b:2"]`,

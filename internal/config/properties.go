@@ -143,7 +143,7 @@ func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located,
 
 func inProperties(path string, line int) Origin {
 	if line == 0 {
-		return Origin{SourceProperties, path}
+		return Origin{Source: SourceProperties, Name: path}
 	}
-	return Origin{SourceProperties, fmt.Sprintf("%s:%d", path, line)}
+	return Origin{Source: SourceProperties, Name: fmt.Sprintf("%s:%d", path, line)}
 }

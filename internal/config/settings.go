@@ -109,6 +109,9 @@ type KafkaAWS struct {
 	RoleAccessKeyID         string
 	RoleSecretAccessKeyFile string
 	RoleSessionTokenFile    string
+
+	// AllowPlaintext is not a setting. It is true if the user has accepted unencrypted requests for credentials.
+	AllowPlaintext bool
 }
 
 // Pool holds the settings that limit the pool of connections to the brokers.
@@ -149,6 +152,8 @@ type HTTP struct {
 	Console     bool
 	Docs        bool
 	IdleTimeout time.Duration
+	// OnlyLocalNames is not a setting. Load sets it if only the host localhost keeps strangers out.
+	OnlyLocalNames bool
 }
 
 // TLS has the TLS settings of the gRPC and REST ports.

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 
-	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/plaintext"
 )
 
 // A proxy is the HTTP proxy that an environment variable selects for one target URL.
@@ -97,19 +97,13 @@ func Route(target string) string {
 	return ""
 }
 
-// Exposure checks whether others can read the requests to target, which is a URL. Requests are exposed if they use plain
-// HTTP, and either go to another machine or pass through a proxy. For exposed requests, Exposure returns the host followed
-// by its [Route], for use in a message. Otherwise it returns "".
-func Exposure(target string) string {
+// SecretRoute returns the route that a secret takes in a request to target, which is a URL.
+func SecretRoute(target string) plaintext.Route {
 	u, err := url.Parse(target)
-	if err != nil || u.Scheme != "http" {
-		return ""
+	if err != nil {
+		return plaintext.Route{Addr: "an invalid URL"}
 	}
-	route := Route(target)
-	if dns.IsLoopback(u.Hostname()) && route == "" {
-		return ""
-	}
-	return u.Host + route
+	return plaintext.Route{Addr: u.Host, Encrypted: u.Scheme == "https", Detour: Route(target)}
 }
 
 // An Error means that a request failed at the proxy. It wraps no error, so that callers don't mistake a problem with the

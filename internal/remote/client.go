@@ -53,20 +53,16 @@ func New(settings *config.Terminal, timeout time.Duration, userAgent string, dia
 	if c.token, err = newToken(settings); err != nil {
 		return nil, err
 	}
+	err = envproxy.SecretRoute(base.String()).Check("the token", settings.AllowPlainToken.Value == "true")
+	if err != nil && c.token.value != "" {
+		return nil, fmt.Errorf("%w; use https://, or add --allow-plain-token to accept the risk", err)
+	}
 	secure, err := tlsConfig(settings)
 	if err != nil {
 		return nil, err
 	}
 	c.http = c.newHTTPClient(secure, dial)
 	return c, nil
-}
-
-// TokenURL returns the URL to which the client sends its token, or "" if there is no token.
-func (c *Client) TokenURL() string {
-	if c.token.value == "" {
-		return ""
-	}
-	return c.base.String()
 }
 
 // Close closes the idle connections.

@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/pemfile"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
@@ -138,7 +139,7 @@ func readChoice(choice config.Choice) (reload.File, []byte, error) {
 	file := reload.File{Setting: choice.Origin.String(), Path: choice.Value}
 	content, err := readFile(file.Path)
 	if err != nil {
-		return file, nil, &reload.Error{File: file, Err: err}
+		return file, nil, &config.Error{Origin: choice.Origin, Reason: redact.Text(file.Path) + ": " + err.Error()}
 	}
 	return file, content, nil
 }

@@ -2,7 +2,6 @@ package redact
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -86,10 +85,12 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, except that it leaves out dir if name looks like a secret and the joined path doesn't exist.
-// With a directory in front, [Path] could mistake the secret for an ordinary path, and show it in error messages.
+// Join puts dir in front of name, unless name looks like a secret and the joined path doesn't exist. With a directory in
+// front, [Path] could mistake the secret for an ordinary path, and show it in error messages. Unlike filepath.Join, it
+// keeps "..", which leads somewhere else after a symbolic link.
 func Join(dir, name string) string {
-	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
+	path := strings.TrimSuffix(dir, "/") + "/" + strings.TrimPrefix(name, "./")
+	if exists(path) || Path(name) == name {
 		return path
 	}
 	return name

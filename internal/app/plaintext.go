@@ -1,0 +1,53 @@
+package app
+
+import (
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
+	"github.com/coordsvc/coordsvc/internal/plaintext"
+	"github.com/coordsvc/coordsvc/internal/telemetry"
+)
+
+// This file refuses settings that would send a secret to another machine unencrypted. The pool checks the login at the
+// brokers itself, because it learns most of their addresses later.
+
+// acceptsPlainLogin reports whether the secrets on the way to a cluster may be unencrypted. A user who has turned off TLS
+// for the brokers has already accepted that for the login itself.
+func acceptsPlainLogin(cluster *config.Loaded) bool {
+	return cluster.AllowsPlainToken() || cluster.AllowsPlaintext()
+}
+
+// checkLoginSecrets checks the routes to a cluster's OAuth token endpoint and to its SOCKS proxy.
+func checkLoginSecrets(cluster *config.Loaded) error {
+	if endpoint := cluster.Kafka.SASL.OAuth.TokenEndpointURL; endpoint != "" {
+		if err := envproxy.SecretRoute(endpoint).Check("the OAuth credentials", acceptsPlainLogin(cluster)); err != nil {
+			return refusePlaintext(cluster, "kafka.sasl.oauth.token-endpoint-url", err, "use https://")
+		}
+	}
+
+	if proxy := cluster.Kafka.ProxyURL(); proxy != nil && proxy.User != nil {
+		route := plaintext.Route{Addr: proxy.Host} // SOCKS5 has no encryption
+		if err := route.Check("the proxy's password", acceptsPlainLogin(cluster)); err != nil {
+			return refusePlaintext(cluster, "kafka.proxy", err, "use a proxy on this machine, such as ssh -D")
+		}
+	}
+	return nil
+}
+
+// checkCollectorSecrets checks the route of the headers that carry the credentials for the trace collector.
+func checkCollectorSecrets(loaded *config.Loaded) error {
+	variable := telemetry.HeadersVariable()
+	if loaded.Tracing.Endpoint == "" || variable == "" {
+		return nil
+	}
+	if err := envproxy.SecretRoute(loaded.Tracing.Endpoint).Check(variable, loaded.AllowsPlainToken()); err != nil {
+		return refusePlaintext(loaded, "tracing.endpoint", err, "use https://")
+	}
+	return nil
+}
+
+func refusePlaintext(loaded *config.Loaded, setting string, exposed error, remedy string) error {
+	const consent = `or accept the risk with --allow-plain-token, or with the line "allow-plain-token: true" in the settings file`
+	return &SettingsError{loaded.Describe(setting, fmt.Sprintf("%s; %s, %s", exposed, remedy, consent))}
+}
