@@ -103,6 +103,7 @@ func TestSecretLeavesThisMachineUnencryptedOnlyWithConsent(t *testing.T) {
 		oauth + "https://login.example":                     false,
 		"--kafka-proxy=socks5://me:hunter2@proxy.example:1": true,
 		"--kafka-proxy=socks5://me:hunter2@127.0.0.1:1":     false,
+		"--kafka-proxy=socks5://me@proxy.example:1":         false,
 		"--kafka-proxy=socks5://proxy.example:1":            false,
 		"--tracing-endpoint=http://otel.example:4318":       true,
 		"--tracing-endpoint=http://127.0.0.1:4318":          false,

@@ -46,3 +46,10 @@ func TestSavedPathsWorkInAnyDirectory(t *testing.T) {
 	again := coordsvc(t, "config", "--config", testenv.File(t, "written.yaml", saved.out))
 	require.Zero(t, again.code, again.err)
 }
+
+func TestSavedSettingsKeepTheConsentToUnencryptedSecrets(t *testing.T) {
+	saved := coordsvc(t, "config", "-o", "yaml", "--kafka-brokers=a:1", "--allow-plain-token")
+
+	again := coordsvc(t, "config", "--config", testenv.File(t, "written.yaml", saved.out), "--kafka-proxy=socks5://me:hunter2@proxy.example:1")
+	require.Zero(t, again.code, again.err)
+}

@@ -35,7 +35,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 		demo.Brokers = append(demo.Brokers, address, strings.Replace(address, "127.0.0.1", "localhost", 1))
 	}
 	for _, other := range t.FileTargets() {
-		if !demo.Matches(other) {
+		hasOtherBroker := slices.ContainsFunc(other.Brokers, func(broker string) bool { return !slices.Contains(demo.Brokers, broker) })
+		if hasOtherBroker || !demo.Matches(other) {
 			return failf(exitUsage, "%s points to the demo, but %s names another cluster or service; "+
 				"remove one of them, or choose with --kafka-brokers or --server", origin, other.Origin)
 		}

@@ -31,6 +31,7 @@ func TestOkToStopAndHealthCommandsRejectAMixOfDemoAndRealClusterSettings(t *test
 		"brokers in a variable":        {env: demo + brokers + "$other", says: "than environment COORDSVC_KAFKA_BROKERS"},
 		"a settings file":              {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: "than file "},
 		"the personal file":            {env: demo + personal, file: "kafka: {brokers: '$other'}", says: refusal},
+		"one of the demo's brokers":    {env: demo + personal, file: "kafka: {brokers: '$own,$other'}", says: refusal},
 		"a named cluster":              {env: demo + personal, file: "clusters: {prod: {brokers: '$other'}}", says: refusal},
 		"another service":              {env: demo + personal, file: "server: http://$other", says: refusal},
 		"the demo's brokers left over": {env: brokers + "$own " + personal, file: "kafka: {brokers: '$other'}", says: refusal},

@@ -20,7 +20,7 @@ type monitoring struct {
 
 // newMonitoring sets up metrics and tracing. From then on, the caller must use the returned logger, which adds trace ids
 // to log lines if tracing is on. If byCluster is true, the metrics of each Kafka cluster get the label "cluster".
-func newMonitoring(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*monitoring, *slog.Logger, error) {
+func newMonitoring(settings *config.Loaded, build Build, byCluster bool, logger *slog.Logger) (*monitoring, *slog.Logger, error) {
 	telemetry.LogIgnoredVariables(logger)
 
 	o := &monitoring{metrics: telemetry.NewMetrics(build, byCluster)}
@@ -33,6 +33,8 @@ func newMonitoring(settings *config.Settings, build Build, byCluster bool, logge
 		SampleRatio: settings.Tracing.SampleRatio,
 		Version:     build.Version,
 		Logger:      logger,
+
+		AllowPlaintext: settings.AllowsPlainToken(),
 	})
 	if err != nil {
 		return nil, nil, &SettingsError{err}

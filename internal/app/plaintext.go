@@ -2,6 +2,7 @@ package app
 
 import (
 	"fmt"
+	"net/url"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
@@ -26,7 +27,7 @@ func checkLoginSecrets(cluster *config.Loaded) error {
 		}
 	}
 
-	if proxy := cluster.Kafka.ProxyURL(); proxy != nil && proxy.User != nil {
+	if proxy := cluster.Kafka.ProxyURL(); hasPassword(proxy) {
 		route := plaintext.Route{Addr: proxy.Host} // SOCKS5 has no encryption
 		if err := route.Check("the proxy's password", acceptsPlainLogin(cluster)); err != nil {
 			return refusePlaintext(cluster, "kafka.proxy", err, "use a proxy on this machine, such as ssh -D")
@@ -35,13 +36,20 @@ func checkLoginSecrets(cluster *config.Loaded) error {
 	return nil
 }
 
+func hasPassword(u *url.URL) bool {
+	if u == nil {
+		return false
+	}
+	_, isSet := u.User.Password()
+	return isSet
+}
+
 // checkCollectorSecrets checks the route of the headers that carry the credentials for the trace collector.
 func checkCollectorSecrets(loaded *config.Loaded) error {
-	variable := telemetry.HeadersVariable()
-	if loaded.Tracing.Endpoint == "" || variable == "" {
+	if loaded.Tracing.Endpoint == "" {
 		return nil
 	}
-	if err := envproxy.SecretRoute(loaded.Tracing.Endpoint).Check(variable, loaded.AllowsPlainToken()); err != nil {
+	if err := telemetry.CheckHeaders(loaded.Tracing.Endpoint, loaded.AllowsPlainToken()); err != nil {
 		return refusePlaintext(loaded, "tracing.endpoint", err, "use https://")
 	}
 	return nil

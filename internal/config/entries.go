@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/redact"
@@ -59,6 +60,9 @@ func (l *Loaded) Entries() []Entry {
 				entries = append(entries, e)
 			}
 		}
+	}
+	if consent := strongest(l.terminal).AllowPlainToken; consent.Value != "" { // the service reads it too
+		entries = append(entries, Entry{Setting: find(terminalTable, allowPlainToken), Value: strconv.FormatBool(l.AllowsPlainToken()), Origin: consent.Origin})
 	}
 	return entries
 }

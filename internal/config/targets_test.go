@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // The tests in this file try all combinations of the sources that can name a target. There are two clusters, a and b. Each
@@ -77,6 +79,7 @@ func allCombinations(t *testing.T) []combination {
 		mention{file: "kafka: {client-id: ops}"},
 		mention{file: "kafka: {brokers: 'a:1'}", places: brokersA},
 		mention{file: "kafka: {properties-file: " + filepath.Join(dir, "a") + "}", places: brokersA},
+		mention{file: "kafka: {brokers: 'b:1'}\nclusters: {a: {brokers: 'a:1'}}\ncluster: a", places: []string{"brokers a", "brokers b"}, name: "a"},
 		mention{file: "server: http://a/", places: []string{"service a"}},
 		mention{file: "server: http://a\ncluster: a", places: []string{"service a"}, name: "a"},
 		mention{file: "server: http://a\nkafka: {brokers: 'a:1'}", places: []string{"service a", "brokers a"}},
@@ -100,6 +103,15 @@ func allCombinations(t *testing.T) []combination {
 		mention{flag: "--command-config=login"},
 		mention{flag: "--command-config=a", places: brokersA},
 		mention{flag: "--command-config=b", places: brokersB})
+}
+
+// sample returns every seventh combination, or all of them in a full run. No source has a multiple of seven choices, so
+// each choice occurs.
+func sample(all []combination) (some []combination) {
+	for part := range slices.Chunk(all, testenv.Size(7, 1)) {
+		some = append(some, part[0])
+	}
+	return some
 }
 
 // A loader loads combinations. It writes each file and parses each command line only once.
@@ -221,12 +233,12 @@ func TestFlagDecidesTheTarget(t *testing.T) {
 	all := vary(allCombinations(t), func(c *combination) *mention { return &c.deciding },
 		mention{flag: "--kafka-brokers=c:1", places: []string{"brokers c"}},
 		mention{flag: "--server=http://c", places: []string{"service c"}})
-	for _, c := range all {
+	for _, c := range sample(all) {
 		isService := c.deciding.places[0] == "service c"
 		if c.fileNamedBy == SourceEnv || isService && c.commandConfig.flag != "" {
 			continue // these add nothing, or contradict the flag on the command line
 		}
-		selectsTwoNames := c.fileNamedBy == SourceFlag && c.cluster.name == "b" && strings.HasPrefix(c.file.file, twoClusters)
+		selectsTwoNames := c.fileNamedBy == SourceFlag && c.cluster.name == "b" && c.file.name == "a" && !strings.Contains(c.file.file, "server")
 
 		place, _, err := l.choose(&c)
 		if isService && selectsTwoNames { // --server doesn't say which of the service's clusters is meant
@@ -241,7 +253,7 @@ func TestFlagDecidesTheTarget(t *testing.T) {
 
 func TestClusterFlagSelectsOnlyTheCluster(t *testing.T) {
 	l := newLoader(t)
-	for _, c := range allCombinations(t) {
+	for _, c := range sample(allCombinations(t)) {
 		if c.commandConfig.flag != "" {
 			continue // the commands refuse that flag for a named cluster
 		}
@@ -260,19 +272,23 @@ func TestClusterFlagSelectsOnlyTheCluster(t *testing.T) {
 
 func TestServiceRefusesOnlyToSendTheLoginOfAFlagToTheBrokersOfAVariable(t *testing.T) {
 	l := newLoader(t)
-	for _, c := range allCombinations(t) {
+	for _, c := range sample(allCombinations(t)) {
 		if c.fileNamedBy == SourceFile {
 			continue // the service has no personal file
 		}
-		fromVariable := c.brokers.places
-		if fromVariable == nil && c.fileNamedBy == SourceEnv && strings.Contains(c.file.file, "kafka: {brokers") {
-			fromVariable = []string{"brokers a"}
+		fromVariables := c.brokers.places
+		for _, cluster := range []string{"a", "b"} {
+			isUnnamed := strings.Contains(c.file.file, "kafka: {brokers: '"+cluster) && c.brokers.places == nil
+			isNamed := strings.Contains(c.file.file, cluster+": {brokers: '"+cluster) && strings.Contains(c.file.file, "clusters")
+			if c.fileNamedBy == SourceEnv && (isUnnamed || isNamed) {
+				fromVariables = append(slices.Clip(fromVariables), "brokers "+cluster)
+			}
 		}
 		sources := l.sources(&c)
 		sources.Listens = true
 
 		loaded, err := Load(sources)
-		if fromVariable != nil && !c.commandConfig.agrees(fromVariable[0], "") {
+		if slices.ContainsFunc(fromVariables, func(place string) bool { return !c.commandConfig.agrees(place, "") }) {
 			require.ErrorContains(t, err, "points to another cluster or service than file "+strings.TrimPrefix(c.commandConfig.flag, "--command-config="), &c)
 			continue
 		}
@@ -281,4 +297,19 @@ func TestServiceRefusesOnlyToSendTheLoginOfAFlagToTheBrokersOfAVariable(t *testi
 			require.Equal(t, SourceEnv, loaded.Origin(brokersSetting).Source, &c)
 		}
 	}
+}
+
+func TestOnlyAFlagReplacesAPropertiesFileThatCannotBeRead(t *testing.T) {
+	file := writeFile(t, "kafka: {properties-file: /run/credentials/missing.properties}")
+	other := testenv.File(t, "other.properties", "bootstrap.servers=b:1")
+
+	loaded, err := Load(Sources{File: file, Environ: []string{"COORDSVC_KAFKA_PROPERTIES_FILE=" + other}})
+	require.NoError(t, err)
+	_, err = loaded.Terminal()
+	require.ErrorContains(t, err, file)
+
+	loaded, err = Load(Sources{File: file, Flags: parseFlags(t, table, "--command-config="+other)})
+	require.NoError(t, err)
+	_, err = loaded.Terminal()
+	require.NoError(t, err)
 }
