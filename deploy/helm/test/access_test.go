@@ -11,8 +11,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-
-	"github.com/coordsvc/coordsvc/internal/config"
 )
 
 // These are the peers of a NetworkPolicy rule, as JSON.
@@ -138,21 +136,22 @@ func TestInstallNotesPrintTheValuesThatAdmitAnotherNamespace(t *testing.T) {
 	}
 }
 
-// Without authentication, coordsvc listens only on loopback unless its settings have the addresses.
-func TestChartAlwaysSetsTheAddressesOfTheAPI(t *testing.T) {
+// Without authentication, coordsvc listens only on loopback unless it knows that it runs in a container. The chart must
+// tell it so, because an image that users build themselves may not.
+func TestAPIListensOnThePodsAddressWithAnyImage(t *testing.T) {
 	for values, want := range map[string]string{
 		"":                                 ":9090",
 		"config: {grpc: null}":             ":9090",
 		"config: {grpc: {address: null}}":  ":9090",
 		"config: {grpc: {address: 50051}}": ":50051",
+		`config: {grpc: {address: ":88"}}`: ":88",
 		`{config: {grpc: {address: "127.0.0.1:9090"}}, extraContainers: [{name: proxy, image: a}]}`: "127.0.0.1:9090",
 	} {
 		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values)...))
 		loaded := settingsOf(t, objects, one[*appsv1.Deployment](t, objects))
 		require.Equal(t, want, loaded.GRPC.Address, values)
 		require.Equal(t, ":8080", loaded.HTTP.Address, values)
-		require.Equal(t, config.SourceFile, loaded.Origin("grpc.address").Source, values)
-		require.Equal(t, config.SourceFile, loaded.Origin("http.address").Source, values)
+		require.True(t, loaded.InImage(), values)
 	}
 }
 

@@ -181,7 +181,7 @@ func writeMounted(t *testing.T, objects []object, secrets map[string]map[string]
 func runService(t *testing.T, program, config, adminPort string) {
 	t.Helper()
 	cmd := exec.Command(program, "serve", "--shutdown-drain-delay", "0s")
-	cmd.Env = []string{"COORDSVC_CONFIG=" + config}
+	cmd.Env = []string{"COORDSVC_CONFIG=" + config, "COORDSVC_IN_IMAGE=true"}
 	var log bytes.Buffer
 	cmd.Stderr = &log
 	require.NoError(t, cmd.Start())

@@ -233,8 +233,11 @@ func settingsOf(t *testing.T, objects []object, deployment *appsv1.Deployment) *
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	var environ []string
 	for _, v := range deployment.Spec.Template.Spec.Containers[0].Env {
-		if v.ValueFrom != nil {
+		switch {
+		case v.ValueFrom != nil:
 			environ = append(environ, v.Name+"=other:1")
+		case v.Name == config.ImageEnv:
+			environ = append(environ, v.Name+"="+v.Value)
 		}
 	}
 	loaded, err := config.Load(config.Sources{File: file, Environ: environ, Listens: true, Require: []string{"kafka.brokers"}})

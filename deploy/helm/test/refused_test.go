@@ -418,6 +418,8 @@ var invalidValues = []struct {
 		key: "extraEnv", reason: "COORDSVC_GRPC_ADDRESS is a setting"},
 	{name: "authentication in extraEnv", values: `extraEnv: [{name: COORDSVC_AUTH_TOKEN_FILE, value: ""}]`,
 		key: "extraEnv", reason: "COORDSVC_AUTH_TOKEN_FILE is a setting"},
+	{name: "COORDSVC_IN_IMAGE in extraEnv", values: `extraEnv: [{name: COORDSVC_IN_IMAGE, value: "true"}]`,
+		key: "extraEnv", reason: "the chart sets COORDSVC_IN_IMAGE itself"},
 	{name: "COORDSVC_CONFIG in extraEnv", values: `extraEnv: [{name: COORDSVC_CONFIG, value: /a}]`,
 		key: "extraEnv", reason: "COORDSVC_CONFIG is a setting"},
 	{name: "variable twice", values: `extraEnv: [{name: A, value: "1"}, {name: A, value: "2"}]`,
