@@ -34,18 +34,21 @@ const (
 	sourceRanges = "service: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8]}\n"
 )
 
-// requirePeers checks who may connect to the gRPC and REST ports, and that the admin port stays open for Prometheus and
-// "helm test".
+// requirePeers checks who may connect to the gRPC and REST ports of the release's Pods, and that the admin port stays open
+// for Prometheus and "helm test".
 func requirePeers(t *testing.T, objects []object, grpc, rest string) {
 	t.Helper()
-	want := map[string]string{"grpc": grpc, "http": rest, "admin": anybody}
-	rules := one[*networkingv1.NetworkPolicy](t, objects).Spec.Ingress
-	require.Len(t, rules, len(want))
-	for _, rule := range rules {
-		port := rule.Ports[0].Port.StrVal
-		peers, err := json.Marshal(rule.From)
+	podLabels := one[*appsv1.Deployment](t, objects).Spec.Template.Labels
+	for port, want := range map[string]string{"grpc": grpc, "http": rest, "admin": anybody} {
+		peers, isOpen := admittedPeers(t, objects, podLabels, port)
+		if isOpen {
+			peers = nil
+		} else {
+			require.NotEmpty(t, peers, port)
+		}
+		got, err := json.Marshal(peers)
 		require.NoError(t, err)
-		require.JSONEq(t, want[port], string(peers), port)
+		require.JSONEq(t, want, string(got), port)
 	}
 }
 

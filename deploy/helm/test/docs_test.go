@@ -124,7 +124,7 @@ func renderAll(t *testing.T, program string, values map[string][]string) string 
 	require.True(t, settings.TLS.Enabled)
 	require.NotEmpty(t, settings.Auth.TokenFile)
 	require.NotEmpty(t, settings.Auth.PolicyFile)
-	require.Len(t, one[*networkingv1.NetworkPolicy](t, objects).Spec.PolicyTypes, 2)
+	require.Len(t, mainPolicy(t, objects).Spec.PolicyTypes, 2)
 	one[*monitoringv1.ServiceMonitor](t, objects)
 	one[*monitoringv1.PrometheusRule](t, objects)
 	one[*autoscalingv2.HorizontalPodAutoscaler](t, objects)

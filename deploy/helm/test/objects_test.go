@@ -193,9 +193,9 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 		require.EqualValues(t, portNamed(t, service, port).Port, *backend.Port)
 	}
 
-	for _, p := range all[*networkingv1.NetworkPolicy](objects) {
+	if len(all[*networkingv1.NetworkPolicy](objects)) > 0 {
 		var open []string
-		for _, rule := range p.Spec.Ingress[:3] { // rules after the first three come from extraIngress
+		for _, rule := range mainPolicy(t, objects).Spec.Ingress[:3] { // rules after the first three come from extraIngress
 			open = append(open, rule.Ports[0].Port.StrVal)
 		}
 		require.ElementsMatch(t, []string{"grpc", "http", "admin"}, open)

@@ -8,16 +8,35 @@
 {{- if or $tokens $issuer $certificates }}true{{ end -}}
 {{- end }}
 
-{{/* The peers of a port for which the user lists none, as JSON. An empty list admits everybody. */}}
-{{- define "coordsvc.defaultCallers" -}}
-{{- $peers := list -}}
-{{- if not (include "coordsvc.authenticates" .) -}}
-{{- $peers = append $peers (dict "podSelector" dict) -}}
-{{- range .Values.service.loadBalancerSourceRanges -}}
+{{/*
+The label of Pods that check their callers, as YAML, or nothing if these values don't make such Pods. Whatever authentication opens,
+it opens only for Pods with this label, because the Pods that an upgrade has yet to replace may accept every call.
+*/}}
+{{- define "coordsvc.checksCallers" -}}
+{{- if include "coordsvc.authenticates" . }}{{ include "coordsvc.checksCallersLabel" . }}{{ end -}}
+{{- end }}
+
+{{- define "coordsvc.checksCallersLabel" }}coordsvc/checks-callers: "true"{{ end }}
+
+{{/* The peers that may connect to a port of any Pod of the release, with or without that label, as JSON: (list . "http") */}}
+{{- define "coordsvc.peers" -}}
+{{- $root := index . 0 -}}
+{{- $peers := list (dict "podSelector" dict) -}}
+{{- if not (include "coordsvc.checksCallers" $root) -}}
+{{- range $root.Values.service.loadBalancerSourceRanges -}}
 {{- $peers = append $peers (dict "ipBlock" (dict "cidr" .)) -}}
 {{- end -}}
 {{- end -}}
-{{- toJson $peers -}}
+{{- index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) | default $peers | toJson -}}
+{{- end }}
+
+{{/* The API ports for which the user lists no peers, as JSON. */}}
+{{- define "coordsvc.unlistedPorts" -}}
+{{- $ports := list -}}
+{{- range list "grpc" "http" -}}
+{{- if not (index $.Values.networkPolicy (printf "%sFrom" .)) }}{{ $ports = append $ports . }}{{ end -}}
+{{- end -}}
+{{- toJson $ports -}}
 {{- end }}
 
 {{/* The value that opens a port to callers outside the Kubernetes cluster without listing them, or nothing: (list . "http") */}}

@@ -50,7 +50,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service | quote }}
 {{/* Labels of the Pods. They omit the chart's version, so that a new version of the chart alone does not restart the Pods. */}}
 {{- define "coordsvc.podLabels" -}}
 {{- $labels := include "coordsvc.selectorLabels" . | fromYaml -}}
-{{- toYaml (merge $labels (.Values.podLabels | default dict) (.Values.commonLabels | default dict)) -}}
+{{- toYaml (merge $labels (include "coordsvc.checksCallers" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict)) -}}
 {{- end }}
 
 {{/* Labels of all other objects: (list . EXTRA...). The chart's own labels take precedence. */}}

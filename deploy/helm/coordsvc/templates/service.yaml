@@ -14,6 +14,12 @@ spec:
   {{- end }}
   selector:
     {{- include "coordsvc.selectorLabels" . | nindent 4 }}
+    {{- $label := include "coordsvc.checksCallers" . }}
+    {{- $published := or (ne .Values.service.type "ClusterIP") (include "coordsvc.publishedBy" (list . "grpc")) (include "coordsvc.publishedBy" (list . "http")) }}
+    {{- if and $label $published }}
+    # A NetworkPolicy can't keep outside callers from older Pods, because it may admit their proxy or their node.
+    {{- $label | nindent 4 }}
+    {{- end }}
   ports:
     - name: grpc
       port: {{ .Values.service.grpcPort }}
