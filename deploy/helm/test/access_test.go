@@ -124,6 +124,64 @@ func TestPublishingNeedsNoNetworkPolicyWithAuthenticationOrSourceRanges(t *testi
 	}
 }
 
+// With the externalTrafficPolicy Cluster, the Pods see a node's address instead of the caller's. So the Service must have
+// Local exactly if the NetworkPolicy tells outside callers apart, unless the user has chosen otherwise.
+func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T) {
+	const pods = "[{podSelector: {}}]"
+	lists := func(grpc, rest string) string { return "networkPolicy: {grpcFrom: " + grpc + ", httpFrom: " + rest + "}" }
+	policies := map[string]string{
+		"default":    "",
+		"disabled":   "networkPolicy: {enabled: false}",
+		"Pods":       lists(pods, pods),
+		"everybody":  lists(allPodsAndAddresses, allPodsAndAddresses),
+		"REST range": lists(pods, ownNamespaceAndRange),
+		"gRPC range": lists(ownNamespaceAndRange, "[]"),
+		"exception":  lists(pods, "[{ipBlock: {cidr: 0.0.0.0/0, except: [192.0.2.0/24]}}]"),
+	}
+	for serviceName, service := range map[string]string{"ClusterIP": "", "NodePort": nodePort, "LoadBalancer": loadBalancer, "ranges": sourceRanges} {
+		for policyName, policy := range policies {
+			for loginName, login := range map[string]string{"no login": "", "tokens": withTokens} {
+				t.Run(serviceName+"/"+policyName+"/"+loginName, func(t *testing.T) {
+					t.Parallel()
+					template := func(chosen string) (string, string, error) {
+						args := plainWith(t, service, policy, login, "service: {externalTrafficPolicy: '"+chosen+"'}")
+						return helm(helms["Helm 4"], slices.Concat([]string{"template", "release", chart}, args)...)
+					}
+					trafficPolicy := func(out string) string {
+						return string(named[*corev1.Service](t, decode(t, out), "release-coordsvc").Spec.ExternalTrafficPolicy)
+					}
+					lacksList := login == "" && slices.Contains([]string{"default", "disabled", "gRPC range"}, policyName)
+					out, errs, err := template("")
+					if lacksList && (service == nodePort || service == loadBalancer) {
+						require.Contains(t, errs, "would publish the API")
+						return
+					}
+					require.NoError(t, err, errs)
+
+					objects, want := decode(t, out), ""
+					for _, port := range []string{"grpc", "http"} {
+						got := admitted(t, objects, one[*appsv1.Deployment](t, objects).Spec.Template.Labels, port)
+						if service != "" && slices.Contains(got, inRange) != slices.Contains(got, outOfRange) {
+							want = "Local"
+						}
+					}
+					require.Equal(t, want, trafficPolicy(out))
+
+					for _, chosen := range []string{"Local", "Cluster"} {
+						out, errs, err := template(chosen)
+						if blocksRanges := chosen == "Cluster" && lacksList && want == "Local"; service == "" || blocksRanges {
+							require.Contains(t, errs, "- service.externalTrafficPolicy: ")
+							continue
+						}
+						require.NoError(t, err, errs)
+						require.Equal(t, chosen, trafficPolicy(out))
+					}
+				})
+			}
+		}
+	}
+}
+
 func TestInstallNotesPrintTheValuesThatAdmitAnotherNamespace(t *testing.T) {
 	text := notes(t, plainWith(t)...)
 	require.Contains(t, text, "opens gRPC and REST only to the namespace kafka-tools.")

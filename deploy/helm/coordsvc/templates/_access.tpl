@@ -52,3 +52,19 @@ gateway.{{ $route }}.enabled
 service.type
 {{- end -}}
 {{- end }}
+
+{{/*
+The Service's externalTrafficPolicy, or nothing. With Cluster, the default of Kubernetes, the Pods see the address of a node instead of
+the caller's, so an ipBlock would block the callers that it is meant to admit.
+*/}}
+{{- define "coordsvc.externalTrafficPolicy" -}}
+{{- $default := "" -}}
+{{- if and .Values.networkPolicy.enabled (ne .Values.service.type "ClusterIP") -}}
+{{- range concat (include "coordsvc.peers" (list . "grpc") | fromJsonArray) (include "coordsvc.peers" (list . "http") | fromJsonArray) -}}
+{{- with .ipBlock -}}
+{{- if or .except (not (hasSuffix "/0" .cidr)) }}{{ $default = "Local" }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- .Values.service.externalTrafficPolicy | default $default -}}
+{{- end }}

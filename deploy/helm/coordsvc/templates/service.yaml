@@ -8,6 +8,9 @@ spec:
   {{- with .Values.service.trafficDistribution }}
   trafficDistribution: {{ . | quote }}
   {{- end }}
+  {{- with include "coordsvc.externalTrafficPolicy" . }}
+  externalTrafficPolicy: {{ . | quote }}
+  {{- end }}
   {{- with .Values.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}

@@ -192,6 +192,7 @@ service.httpPort: port
 service.annotations: annotations
 service.labels: labels
 service.trafficDistribution: {type: string, enum: ["", PreferClose, PreferSameZone, PreferSameNode]}
+service.externalTrafficPolicy: {type: string, enum: ["", Local, Cluster]}
 service.loadBalancerSourceRanges: {type: array, items: *cidr}
 serviceAccount.name: name
 serviceAccount.annotations: annotations
