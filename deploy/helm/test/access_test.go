@@ -2,6 +2,7 @@ package test
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -121,6 +122,76 @@ func TestPublishingNeedsNoNetworkPolicyWithAuthenticationOrSourceRanges(t *testi
 	for _, values := range []string{sourceRanges, restIngress + "secrets: {tokens: {name: a}}"} {
 		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values, "networkPolicy: {enabled: false}")...))
 		require.Empty(t, all[*networkingv1.NetworkPolicy](objects))
+	}
+}
+
+func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
+	for issuer, want := range map[string]string{
+		"https://kubernetes.default.svc": ownNamespace,
+		"https://kubernetes.default.svc.cluster.local": ownNamespace,
+		"https://Kubernetes.default:443/": ownNamespace,
+		"https://10.96.0.1": ownNamespace,
+		"https://[fd00::1]:443": ownNamespace,
+		"https://api.prod.example:6443": ownNamespace,
+		"https://oidc.eks.eu-west-1.amazonaws.com/id/A1": ownNamespace,
+		"https://container.googleapis.com/v1/projects/a/locations/b/clusters/c": ownNamespace,
+		"https://westeurope.oic.prod-aks.azure.com/a/b/": ownNamespace,
+		"https://a.hcp.westeurope.azmk8s.io": ownNamespace,
+		"https://a.k8s.ondigitalocean.com": ownNamespace,
+		"https://oidc-ack-cn-hangzhou.oss-cn-hangzhou.aliyuncs.com/a": ownNamespace,
+
+		"https://keycloak.auth.svc.cluster.local/realms/kubernetes": anybody,
+		"https://10.0.0.5:8443/realms/prod": anybody,
+		"https://login.example:6443/realms/prod": anybody,
+		"https://kubernetes.example": anybody,
+		"https://cognito-idp.eu-west-1.amazonaws.com/a": anybody,
+		"https://accounts.google.com": anybody,
+		"https://login.microsoftonline.com/a/v2.0": anybody,
+		"http://127.0.0.1:5556": anybody,
+	} {
+		t.Run(issuer, func(t *testing.T) {
+			t.Parallel()
+			args := plainWith(t, "config: {auth: {oidc: {audience: a, issuer: '"+issuer+"'}}}")
+			requirePeers(t, decode(t, render(t, helms["Helm 4"], "release", args...)), want, want)
+		})
+	}
+}
+
+// Any Pod can get a service account token with the right audience, so something else must restrict the callers.
+func TestServiceAccountsOpenAllNamespacesOnlyIfTheCallersAreRestricted(t *testing.T) {
+	policyFor := func(caller string) string { return strings.Replace(withPolicy, "jwt:system:serviceaccount:orders:*", caller, 1) }
+	for name, c := range map[string]struct{ values, want string }{
+		"nothing": {"", ownNamespace},
+		"token file": {withTokens, ownNamespace},
+		"policy that only limits keys": {strings.Replace(withPolicy, "true", "false", 1), ownNamespace},
+		"policy for every caller": {policyFor("*"), ownNamespace},
+		"policy for every JWT": {policyFor("jwt:*"), ownNamespace},
+		"policy for every account": {policyFor("jwt:system:serviceaccount:*"), ownNamespace},
+		"policy for one namespace": {withPolicy, anybody},
+		"policy for the token file": {withTokens + policyFor("token:*"), anybody},
+		"own policy file": {"config: {auth: {policy-file: /a}}", anybody},
+		"client certificates": {withCertificates, anybody},
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				requirePeers(t, decode(t, render(t, program, "release", plainWith(t, withAccounts, c.values)...)), c.want, c.want)
+			})
+		}
+	}
+}
+
+func TestRefusalAndNotesPrintThePolicyThatRestrictsServiceAccounts(t *testing.T) {
+	_, refusal, err := helm(helms["Helm 4"], slices.Concat([]string{"template", "release", chart}, plainWith(t, withAccounts, restIngress))...)
+	require.Error(t, err)
+	require.Contains(t, refusal, "- ingress.http.enabled: would publish the API to every Pod")
+	text := notes(t, plainWith(t, withAccounts)...)
+	require.Contains(t, text, "opens gRPC and REST only to the namespace kafka-tools.")
+	require.NotContains(t, text, "authentication is off")
+
+	for _, advice := range []string{refusal, text} {
+		line := regexp.MustCompile(`policy: \{.*?\}\]\}`).FindString(advice)
+		requirePeers(t, decode(t, render(t, helms["Helm 4"], "release", plainWith(t, withAccounts, restIngress, line)...)), anybody, anybody)
 	}
 }
 

@@ -194,6 +194,15 @@ func TestFirstStepsInDocsAdmitAnotherNamespace(t *testing.T) {
 	require.NotEmpty(t, settingsOf(t, tokens, one[*appsv1.Deployment](t, tokens)).Auth.TokenFile)
 }
 
+func TestServiceAccountExampleInDocsRestrictsTheCallers(t *testing.T) {
+	_, values := documented(t, "yaml")
+	example := values["Service accounts as callers"][0]
+	requirePeers(t, decode(t, render(t, helms["Helm 4"], "coordsvc", plainWith(t, example)...)), anybody, anybody)
+
+	withoutPolicy, _, _ := strings.Cut(example, "policy:")
+	requirePeers(t, decode(t, render(t, helms["Helm 4"], "coordsvc", plainWith(t, withoutPolicy)...)), ownNamespace, ownNamespace)
+}
+
 // coordsvc serves only at the root path, so the Ingress must strip the prefix. This test applies the documented rewrite
 // rule as ingress-nginx would.
 func TestIngressExampleInDocsStripsThePathPrefix(t *testing.T) {

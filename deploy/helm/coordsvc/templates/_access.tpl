@@ -9,11 +9,37 @@
 {{- end }}
 
 {{/*
+"true" if every Pod can get a token that the service accepts. A Pod chooses the audience of its service account token, so with the issuer
+of a Kubernetes cluster, only client certificates or a policy restrict the callers. A token file doesn't, because either token is enough.
+*/}}
+{{- define "coordsvc.acceptsEveryPod" -}}
+{{- $apiServer := `(kubernetes(\.default(\.svc(\.[^/:]*)?)?)?|[0-9.]+|\[.*\]|[^/]+:6443)(:[0-9]+)?/?$` -}}
+{{- $hosted := `(oidc[.-]eks\.[^/]+|container\.googleapis\.com|oidc-ack-[^/]+|[^/]+\.(prod-aks\.azure\.com|azmk8s\.io|k8s\.ondigitalocean\.com))(:[0-9]+)?(/|$)` -}}
+{{- $isCluster := include "coordsvc.plain" (list . "auth.oidc.issuer") | regexMatch (printf "(?i)^https://(%s|%s)" $apiServer $hosted) -}}
+{{- /* Without hide-other-clusters, a caller that no rule names may still list brokers and partitions, and run the checks. */ -}}
+{{- $policy := .Values.policy | default dict -}}
+{{- $namesCallers := index $policy "hide-other-clusters" -}}
+{{- range $policy.rules -}}
+{{- range .callers -}}
+{{- if and (hasSuffix "*" .) (hasPrefix (trimSuffix "*" .) "jwt:system:serviceaccount:") }}{{ $namesCallers = false }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- /* The chart can't read the user's own policy file, so it relies on it. */ -}}
+{{- $restricted := or $namesCallers (include "coordsvc.plain" (list . "auth.policy-file")) (eq (include "coordsvc.clientCertificates" .) "true") -}}
+{{- if and $isCluster (not $restricted) }}true{{ end -}}
+{{- end }}
+
+{{/* The values that restrict the callers if coordsvc.acceptsEveryPod. */}}
+{{- define "coordsvc.examplePolicy" -}}
+policy: {hide-other-clusters: true, rules: [{callers: ["jwt:system:serviceaccount:NAMESPACE:NAME"], prefixes: [""]}]}
+{{- end }}
+
+{{/*
 The label of Pods that check their callers, as YAML, or nothing if these values don't make such Pods. Whatever authentication opens,
 it opens only for Pods with this label, because the Pods that an upgrade has yet to replace may accept every call.
 */}}
 {{- define "coordsvc.checksCallers" -}}
-{{- if include "coordsvc.authenticates" . }}{{ include "coordsvc.checksCallersLabel" . }}{{ end -}}
+{{- if and (include "coordsvc.authenticates" .) (not (include "coordsvc.acceptsEveryPod" .)) }}{{ include "coordsvc.checksCallersLabel" . }}{{ end -}}
 {{- end }}
 
 {{- define "coordsvc.checksCallersLabel" }}coordsvc/checks-callers: "true"{{ end }}
