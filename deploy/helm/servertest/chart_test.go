@@ -422,8 +422,38 @@ func testLifecycle(t *testing.T, r *release) {
 		return "1 Pod ran and succeeded", err
 	})
 
+	testAccessChanges(t, r)
 	testDrains(t, r)
 	check(t, "uninstall", func(ctx context.Context) (string, error) { return "done", r.uninstall(ctx) })
+}
+
+// testAccessChanges checks that an upgrade both adds and removes the fields and objects that depend on who may call the API.
+func testAccessChanges(t *testing.T, r *release) {
+	const (
+		nodePort = "--set=service.type=NodePort"
+		peers    = `[{"ipBlock": {"cidr": "192.0.2.0/24"}}]`
+		fields   = `jsonpath={range .items[*]}{.kind}:{.spec.externalTrafficPolicy}:{.spec.selector.coordsvc/checks-callers} {end}`
+	)
+	for _, step := range []struct {
+		name, want string
+		flags      []string
+	}{
+		{"a NodePort for some addresses", "Service:Local: NetworkPolicy::",
+			[]string{nodePort, "--set-json=networkPolicy.httpFrom=" + peers, "--set-json=networkPolicy.grpcFrom=" + peers}},
+		{"a NodePort with tokens", "Service:Cluster:true NetworkPolicy:: NetworkPolicy::", []string{nodePort, "--set=secrets.tokens.name=callers"}},
+		{"the defaults", "Service:: NetworkPolicy::", nil},
+	} {
+		check(t, "an upgrade to "+step.name, func(ctx context.Context) (string, error) {
+			if err := r.upgrade(ctx, step.flags...); err != nil {
+				return "", err
+			}
+			out, err := r.kubectl(ctx, "-n", r.namespace, "get", "services,networkpolicies", "-l", "app.kubernetes.io/component!=headless", "-o", fields)
+			if got := strings.TrimSpace(out.stdout); err == nil && got != step.want {
+				err = fmt.Errorf("got %q; expected %q", got, step.want)
+			}
+			return step.want, err
+		})
+	}
 }
 
 // rollout calls the change function, and checks that all Pods get replaced while the number of ready Pods never drops.
