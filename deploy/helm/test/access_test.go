@@ -127,27 +127,27 @@ func TestPublishingNeedsNoNetworkPolicyWithAuthenticationOrSourceRanges(t *testi
 
 func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
 	for issuer, want := range map[string]string{
-		"https://kubernetes.default.svc": ownNamespace,
-		"https://kubernetes.default.svc.cluster.local": ownNamespace,
-		"https://Kubernetes.default:443/": ownNamespace,
-		"https://10.96.0.1": ownNamespace,
-		"https://[fd00::1]:443": ownNamespace,
-		"https://api.prod.example:6443": ownNamespace,
-		"https://oidc.eks.eu-west-1.amazonaws.com/id/A1": ownNamespace,
+		"https://kubernetes.default.svc":                                        ownNamespace,
+		"https://kubernetes.default.svc.cluster.local":                          ownNamespace,
+		"https://Kubernetes.default:443/":                                       ownNamespace,
+		"https://10.96.0.1":                                                     ownNamespace,
+		"https://[fd00::1]:443":                                                 ownNamespace,
+		"https://api.prod.example:6443":                                         ownNamespace,
+		"https://oidc.eks.eu-west-1.amazonaws.com/id/A1":                        ownNamespace,
 		"https://container.googleapis.com/v1/projects/a/locations/b/clusters/c": ownNamespace,
-		"https://westeurope.oic.prod-aks.azure.com/a/b/": ownNamespace,
-		"https://a.hcp.westeurope.azmk8s.io": ownNamespace,
-		"https://a.k8s.ondigitalocean.com": ownNamespace,
-		"https://oidc-ack-cn-hangzhou.oss-cn-hangzhou.aliyuncs.com/a": ownNamespace,
+		"https://westeurope.oic.prod-aks.azure.com/a/b/":                        ownNamespace,
+		"https://a.hcp.westeurope.azmk8s.io":                                    ownNamespace,
+		"https://a.k8s.ondigitalocean.com":                                      ownNamespace,
+		"https://oidc-ack-cn-hangzhou.oss-cn-hangzhou.aliyuncs.com/a":           ownNamespace,
 
 		"https://keycloak.auth.svc.cluster.local/realms/kubernetes": anybody,
-		"https://10.0.0.5:8443/realms/prod": anybody,
-		"https://login.example:6443/realms/prod": anybody,
-		"https://kubernetes.example": anybody,
-		"https://cognito-idp.eu-west-1.amazonaws.com/a": anybody,
-		"https://accounts.google.com": anybody,
-		"https://login.microsoftonline.com/a/v2.0": anybody,
-		"http://127.0.0.1:5556": anybody,
+		"https://10.0.0.5:8443/realms/prod":                         anybody,
+		"https://login.example:6443/realms/prod":                    anybody,
+		"https://kubernetes.example":                                anybody,
+		"https://cognito-idp.eu-west-1.amazonaws.com/a":             anybody,
+		"https://accounts.google.com":                               anybody,
+		"https://login.microsoftonline.com/a/v2.0":                  anybody,
+		"http://127.0.0.1:5556":                                     anybody,
 	} {
 		t.Run(issuer, func(t *testing.T) {
 			t.Parallel()
@@ -159,18 +159,20 @@ func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
 
 // Any Pod can get a service account token with the right audience, so something else must restrict the callers.
 func TestServiceAccountsOpenAllNamespacesOnlyIfTheCallersAreRestricted(t *testing.T) {
-	policyFor := func(caller string) string { return strings.Replace(withPolicy, "jwt:system:serviceaccount:orders:*", caller, 1) }
+	policyFor := func(caller string) string {
+		return strings.Replace(withPolicy, "jwt:system:serviceaccount:orders:*", caller, 1)
+	}
 	for name, c := range map[string]struct{ values, want string }{
-		"nothing": {"", ownNamespace},
-		"token file": {withTokens, ownNamespace},
+		"nothing":                      {"", ownNamespace},
+		"token file":                   {withTokens, ownNamespace},
 		"policy that only limits keys": {strings.Replace(withPolicy, "true", "false", 1), ownNamespace},
-		"policy for every caller": {policyFor("*"), ownNamespace},
-		"policy for every JWT": {policyFor("jwt:*"), ownNamespace},
-		"policy for every account": {policyFor("jwt:system:serviceaccount:*"), ownNamespace},
-		"policy for one namespace": {withPolicy, anybody},
-		"policy for the token file": {withTokens + policyFor("token:*"), anybody},
-		"own policy file": {"config: {auth: {policy-file: /a}}", anybody},
-		"client certificates": {withCertificates, anybody},
+		"policy for every caller":      {policyFor("*"), ownNamespace},
+		"policy for every JWT":         {policyFor("jwt:*"), ownNamespace},
+		"policy for every account":     {policyFor("jwt:system:serviceaccount:*"), ownNamespace},
+		"policy for one namespace":     {withPolicy, anybody},
+		"policy for the token file":    {withTokens + policyFor("token:*"), anybody},
+		"own policy file":              {"config: {auth: {policy-file: /a}}", anybody},
+		"client certificates":          {withCertificates, anybody},
 	} {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {
@@ -199,7 +201,9 @@ func TestRefusalAndNotesPrintThePolicyThatRestrictsServiceAccounts(t *testing.T)
 // Local exactly if the NetworkPolicy tells outside callers apart, unless the user has chosen otherwise.
 func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T) {
 	const pods = "[{podSelector: {}}]"
-	lists := func(grpc, rest string) string { return "networkPolicy: {grpcFrom: " + grpc + ", httpFrom: " + rest + "}" }
+	lists := func(grpc, rest string) string {
+		return "networkPolicy: {grpcFrom: " + grpc + ", httpFrom: " + rest + "}"
+	}
 	policies := map[string]string{
 		"default":    "",
 		"disabled":   "networkPolicy: {enabled: false}",

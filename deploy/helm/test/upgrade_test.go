@@ -17,8 +17,8 @@ const (
 	withTokens       = "secrets: {tokens: {name: a}}\n"
 	withIssuer       = "config: {auth: {oidc: {issuer: 'https://login.example/realms/prod', audience: a}}}\n"
 	withCertificates = "config: {tls: {enabled: true, client-auth: require}}\nsecrets: {serverTLS: {name: a}, clientCA: {name: a}}\n"
-	withAccounts = "config: {auth: {oidc: {issuer: 'https://kubernetes.default.svc', audience: a}}}\n"
-	withPolicy = "policy: {hide-other-clusters: true, rules: [{callers: ['jwt:system:serviceaccount:orders:*'], prefixes: [a]}]}\n"
+	withAccounts     = "config: {auth: {oidc: {issuer: 'https://kubernetes.default.svc', audience: a}}}\n"
+	withPolicy       = "policy: {hide-other-clusters: true, rules: [{callers: ['jwt:system:serviceaccount:orders:*'], prefixes: [a]}]}\n"
 )
 
 // logins lists the ways to configure authentication, and whether the Pods then keep out strangers themselves.
@@ -26,11 +26,11 @@ var logins = map[string]struct {
 	values string
 	checks bool
 }{
-	"no login":     {"", false},
-	"tokens":       {withTokens, true},
-	"issuer":       {withIssuer, true},
-	"certificates": {withCertificates, true},
-	"any service account": {withAccounts, false},
+	"no login":               {"", false},
+	"tokens":                 {withTokens, true},
+	"issuer":                 {withIssuer, true},
+	"certificates":           {withCertificates, true},
+	"any service account":    {withAccounts, false},
 	"named service accounts": {withAccounts + withPolicy, true},
 }
 
