@@ -440,7 +440,7 @@ func testAccessChanges(t *testing.T, r *release) {
 	}{
 		{"a NodePort for some addresses", "Service:Local: NetworkPolicy::",
 			[]string{nodePort, "--set-json=networkPolicy.httpFrom=" + peers, "--set-json=networkPolicy.grpcFrom=" + peers}},
-		{"a NodePort with tokens", "Service:Cluster:true NetworkPolicy:: NetworkPolicy::", []string{nodePort, "--set=secrets.tokens.name=callers"}},
+		{"a NodePort with tokens", "Service:Cluster:true" + strings.Repeat(" NetworkPolicy::", 2), []string{nodePort, "--set=secrets.tokens.name=callers"}},
 		{"the defaults", "Service:: NetworkPolicy::", nil},
 	} {
 		check(t, "an upgrade to "+step.name, func(ctx context.Context) (string, error) {
