@@ -139,7 +139,16 @@ func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
 		"https://a.hcp.westeurope.azmk8s.io":                                    ownNamespace,
 		"https://a.k8s.ondigitalocean.com":                                      ownNamespace,
 		"https://oidc-ack-cn-hangzhou.oss-cn-hangzhou.aliyuncs.com/a":           ownNamespace,
+		"https://10.0.0.5:6443":                                                 ownNamespace,
+		"https://oidc.op1.openshiftapps.com/a":                                  ownNamespace,
+		"https://rh-oidc.s3.us-east-1.amazonaws.com/a":                          ownNamespace,
+		"https://api.internal.prod.k8s.local":                                   ownNamespace,
+		"https://objectstorage.us-ashburn-1.oraclecloud.com/n/a/b/oidc/o/b":     ownNamespace,
 
+		"https://10.0.0.5:9000":                                     anybody,
+		"https://[fd00::1]:5556":                                    anybody,
+		"https://keycloak.apps.a.p1.openshiftapps.com/realms/prod":  anybody,
+		"https://idcs-a.identity.oraclecloud.com":                   anybody,
 		"https://keycloak.auth.svc.cluster.local/realms/kubernetes": anybody,
 		"https://10.0.0.5:8443/realms/prod":                         anybody,
 		"https://login.example:6443/realms/prod":                    anybody,
@@ -173,6 +182,12 @@ func TestServiceAccountsOpenAllNamespacesOnlyIfTheCallersAreRestricted(t *testin
 		"policy for the token file":    {withTokens + policyFor("token:*"), anybody},
 		"own policy file":              {"config: {auth: {policy-file: /a}}", anybody},
 		"client certificates":          {withCertificates, anybody},
+
+		// The chart doesn't know the URL in withIssuer, so only the policy can show that the issuer is a cluster.
+		"unknown URL and every account":   {withIssuer + policyFor("jwt:system:serviceaccount:*"), ownNamespace},
+		"unknown URL and only key limits": {withIssuer + strings.Replace(withPolicy, "true", "false", 1), ownNamespace},
+		"unknown URL and one namespace":   {withIssuer + withPolicy, anybody},
+		"unknown URL and every JWT":       {withIssuer + policyFor("jwt:*"), anybody},
 	} {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {

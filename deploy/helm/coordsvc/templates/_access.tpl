@@ -11,16 +11,29 @@
 {{/*
 "true" if every Pod can get a token that the service accepts. A Pod chooses the audience of its service account token, so with the issuer
 of a Kubernetes cluster, only client certificates or a policy restrict the callers. A token file doesn't, because either token is enough.
+The issuer is a cluster if the policy names a service account, or if its URL is that of an API server or has one of the hosts below,
+which belong to EKS, GKE, AKS, DigitalOcean, Alibaba's ACK, ROSA, kOps and OKE.
 */}}
 {{- define "coordsvc.acceptsEveryPod" -}}
-{{- $apiServer := `(kubernetes(\.default(\.svc(\.[^/:]*)?)?)?|[0-9.]+|\[.*\]|[^/]+:6443)(:[0-9]+)?/?$` -}}
-{{- $hosted := `(oidc[.-]eks\.[^/]+|container\.googleapis\.com|oidc-ack-[^/]+|[^/]+\.(prod-aks\.azure\.com|azmk8s\.io|k8s\.ondigitalocean\.com))(:[0-9]+)?(/|$)` -}}
-{{- $isCluster := include "coordsvc.plain" (list . "auth.oidc.issuer") | regexMatch (printf "(?i)^https://(%s|%s)" $apiServer $hosted) -}}
+{{- $apiServer := `(kubernetes(\.default(\.svc(\.[^/:]*)?)?)?(:[0-9]+)?|([0-9.]+|\[.*\])(:443)?|[^/]+:6443)/?$` -}}
+{{- $hosts := list
+  `oidc[.-]eks\.[^/]+`
+  `container\.googleapis\.com`
+  `[^/]+\.(prod-aks\.azure\.com|azmk8s\.io)`
+  `[^/]+\.k8s\.ondigitalocean\.com`
+  `oidc-ack-[^/]+`
+  `oidc\.[^/]+\.openshiftapps\.com|rh-oidc\.[^/]+`
+  `[^/]+\.k8s\.local`
+  `objectstorage\.[^/]+\.oraclecloud\.com/n/[^/]+/b/oidc`
+-}}
+{{- $issuer := include "coordsvc.plain" (list . "auth.oidc.issuer") -}}
+{{- $isCluster := regexMatch (printf "(?i)^https://(%s|(%s)(:[0-9]+)?(/|$))" $apiServer (join "|" $hosts)) $issuer -}}
 {{- /* Without hide-other-clusters, a caller that no rule names may still list brokers and partitions, and run the checks. */ -}}
 {{- $policy := .Values.policy | default dict -}}
 {{- $namesCallers := index $policy "hide-other-clusters" -}}
 {{- range $policy.rules -}}
 {{- range .callers -}}
+{{- if and $issuer (hasPrefix "jwt:system:serviceaccount:" .) }}{{ $isCluster = true }}{{ end -}}
 {{- if and (hasSuffix "*" .) (hasPrefix (trimSuffix "*" .) "jwt:system:serviceaccount:") }}{{ $namesCallers = false }}{{ end -}}
 {{- end -}}
 {{- end -}}
