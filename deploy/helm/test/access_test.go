@@ -220,13 +220,14 @@ func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T
 		return "networkPolicy: {grpcFrom: " + grpc + ", httpFrom: " + rest + "}"
 	}
 	policies := map[string]string{
-		"default":    "",
-		"disabled":   "networkPolicy: {enabled: false}",
-		"Pods":       lists(pods, pods),
-		"everybody":  lists(allPodsAndAddresses, allPodsAndAddresses),
-		"REST range": lists(pods, ownNamespaceAndRange),
-		"gRPC range": lists(ownNamespaceAndRange, "[]"),
-		"exception":  lists(pods, "[{ipBlock: {cidr: 0.0.0.0/0, except: [192.0.2.0/24]}}]"),
+		"default":     "",
+		"disabled":    "networkPolicy: {enabled: false}",
+		"Pods":        lists(pods, pods),
+		"everybody":   lists(allPodsAndAddresses, allPodsAndAddresses),
+		"REST range":  lists(pods, ownNamespaceAndRange),
+		"gRPC range":  lists(ownNamespaceAndRange, "[]"),
+		"exception":   lists(pods, "[{ipBlock: {cidr: 0.0.0.0/0, except: [192.0.2.0/24]}}]"),
+		"extra range": "networkPolicy: {grpcFrom: " + pods + ", httpFrom: " + pods + ", extraIngress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}",
 	}
 	for serviceName, service := range map[string]string{"ClusterIP": "", "NodePort": nodePort, "LoadBalancer": loadBalancer, "ranges": sourceRanges} {
 		for policyName, policy := range policies {
@@ -269,6 +270,14 @@ func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T
 				})
 			}
 		}
+	}
+}
+
+func TestSourceRangesForEverybodyWorkWithAnyTrafficPolicy(t *testing.T) {
+	for _, chosen := range []string{"", "Local", "Cluster"} {
+		values := "service: {type: LoadBalancer, loadBalancerSourceRanges: [0.0.0.0/0], externalTrafficPolicy: '" + chosen + "'}"
+		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values)...))
+		require.EqualValues(t, chosen, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy)
 	}
 }
 

@@ -93,17 +93,26 @@ service.type
 {{- end }}
 
 {{/*
+"true" if the NetworkPolicy tells callers apart by their address, in the peers of some ports or in `extraIngress`:
+(list . (list "grpc" "http")). A block for all addresses, such as 0.0.0.0/0, admits a caller whichever address the Pod sees.
+*/}}
+{{- define "coordsvc.reliesOnAddresses" -}}
+{{- $root := index . 0 -}}
+{{- $peers := list -}}
+{{- range index . 1 }}{{ $peers = concat $peers (include "coordsvc.peers" (list $root .) | fromJsonArray) }}{{ end -}}
+{{- range $root.Values.networkPolicy.extraIngress }}{{ $peers = concat $peers (.from | default list) }}{{ end -}}
+{{- $relies := false -}}
+{{- range $peers -}}
+{{- with .ipBlock }}{{ $relies = or $relies .except (not (hasSuffix "/0" .cidr)) }}{{ end -}}
+{{- end -}}
+{{- if and $root.Values.networkPolicy.enabled $relies }}true{{ end -}}
+{{- end }}
+
+{{/*
 The Service's externalTrafficPolicy, or nothing. With Cluster, the default of Kubernetes, the Pods see the address of a node instead of
 the caller's, so an ipBlock would block the callers that it is meant to admit.
 */}}
 {{- define "coordsvc.externalTrafficPolicy" -}}
-{{- $default := "" -}}
-{{- if and .Values.networkPolicy.enabled (ne .Values.service.type "ClusterIP") -}}
-{{- range concat (include "coordsvc.peers" (list . "grpc") | fromJsonArray) (include "coordsvc.peers" (list . "http") | fromJsonArray) -}}
-{{- with .ipBlock -}}
-{{- if or .except (not (hasSuffix "/0" .cidr)) }}{{ $default = "Local" }}{{ end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- .Values.service.externalTrafficPolicy | default $default -}}
+{{- $needsLocal := and (ne .Values.service.type "ClusterIP") (include "coordsvc.reliesOnAddresses" (list . (list "grpc" "http"))) -}}
+{{- .Values.service.externalTrafficPolicy | default (empty $needsLocal | ternary "" "Local") -}}
 {{- end }}
