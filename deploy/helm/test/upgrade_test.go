@@ -69,6 +69,10 @@ func revisions(t *testing.T) (made []revision) {
 					require.Contains(t, errs, "would publish the API", r.name)
 					continue
 				}
+				if r.ranges && list != "" {
+					require.Contains(t, errs, "- service.loadBalancerSourceRanges: ", r.name)
+					continue
+				}
 				require.NoError(t, err, "%s: %s", r.name, errs)
 				r.objects = decode(t, out)
 				r.pod = one[*appsv1.Deployment](t, r.objects).Spec.Template.Labels

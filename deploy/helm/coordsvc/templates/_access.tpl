@@ -60,13 +60,66 @@ it opens only for Pods with this label, because the Pods that an upgrade has yet
 {{/* The peers that may connect to a port of any Pod of the release, with or without that label, as JSON: (list . "http") */}}
 {{- define "coordsvc.peers" -}}
 {{- $root := index . 0 -}}
-{{- $peers := list (dict "podSelector" dict) -}}
-{{- if not (include "coordsvc.checksCallers" $root) -}}
+{{- $listed := index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) -}}
+{{- $peers := $listed | default (list (dict "podSelector" dict)) -}}
+{{- if or (include "coordsvc.listsNodes" $root) (not (or $listed (include "coordsvc.checksCallers" $root))) -}}
 {{- range $root.Values.service.loadBalancerSourceRanges -}}
 {{- $peers = append $peers (dict "ipBlock" (dict "cidr" .)) -}}
 {{- end -}}
 {{- end -}}
-{{- index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) | default $peers | toJson -}}
+{{- toJson $peers -}}
+{{- end }}
+
+{{/* The CIDRs of the ipBlocks that the user lists for a port, as JSON: (list . "http") */}}
+{{- define "coordsvc.listedBlocks" -}}
+{{- $blocks := list -}}
+{{- range index (index . 0).Values.networkPolicy (printf "%sFrom" (index . 1)) -}}
+{{- with .ipBlock }}{{ $blocks = append $blocks .cidr }}{{ end -}}
+{{- end -}}
+{{- toJson $blocks -}}
+{{- end }}
+
+{{/* The network bits of an IPv4 CIDR, so that hasPrefix finds a block inside another: 10.0.0.0/8 is "4:00001010". Every IPv6 CIDR is "6:". */}}
+{{- define "coordsvc.networkBits" -}}
+{{- if contains ":" . -}}
+6:
+{{- else -}}
+{{- $bits := "" -}}
+{{- range splitList "." (dir .) }}{{ $bits = printf "%s%08b" $bits (atoi .) }}{{ end -}}
+4:{{ trunc (base . | atoi) $bits }}
+{{- end -}}
+{{- end }}
+
+{{/*
+"true" if both ports list ipBlocks, and all of them lie outside the source ranges. The load balancer would then serve nobody, unless these
+blocks are the nodes or the load balancer itself, through which the callers from the ranges can already connect.
+*/}}
+{{- define "coordsvc.listsNodes" -}}
+{{- $grpc := include "coordsvc.listedBlocks" (list . "grpc") | fromJsonArray -}}
+{{- $http := include "coordsvc.listedBlocks" (list . "http") | fromJsonArray -}}
+{{- $areOutside := and $grpc $http -}}
+{{- range concat $grpc $http -}}
+{{- $block := include "coordsvc.networkBits" . -}}
+{{- range $.Values.service.loadBalancerSourceRanges -}}
+{{- $range := include "coordsvc.networkBits" . -}}
+{{- if or (hasPrefix $block $range) (hasPrefix $range $block) }}{{ $areOutside = false }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- if $areOutside }}true{{ end -}}
+{{- end }}
+
+{{/* The source ranges that no listed ipBlock of a port contains, as JSON: (list . "http") */}}
+{{- define "coordsvc.unlistedRanges" -}}
+{{- $ranges := (index . 0).Values.service.loadBalancerSourceRanges | default list -}}
+{{- range $block := include "coordsvc.listedBlocks" . | fromJsonArray -}}
+{{- $hasExactBits := or (not (contains ":" $block)) (hasSuffix "/0" $block) -}}
+{{- range $ranges -}}
+{{- if or (eq . $block) (and $hasExactBits (hasPrefix (include "coordsvc.networkBits" $block) (include "coordsvc.networkBits" .))) -}}
+{{- $ranges = without $ranges . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $ranges -}}
 {{- end }}
 
 {{/* The API ports for which the user lists no peers, as JSON. */}}
