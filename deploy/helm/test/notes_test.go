@@ -99,7 +99,7 @@ func TestPortForwardInInstallNotesAvoidsLocalPortsBelow1024(t *testing.T) {
 }
 
 // This test runs the commands from NOTES.txt against a real coordsvc process on the local machine, without Kubernetes. It
-// skips helm and sleep, and replaces kubectl with a script that reads Secrets from files and forwards no ports.
+// skips helm and sleep, and replaces kubectl with a script that reads Secrets and ConfigMaps from files and forwards no ports.
 func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
 	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")
@@ -115,36 +115,52 @@ func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 		"clients-ca":       {"ca.crt": clients.PEM},
 		"coordsvc-callers": {"tokens.txt": []byte("# who: token\ndashboard:0123456789abcdef0123456789abcdef\n")},
 	}
+	// The variable and the files name different clusters, which a command refuses unless a flag decides.
+	otherBroker := kafkatest.Fake(t, 1).ListenAddrs()[0]
+	secrets["client"] = map[string][]byte{"client.properties": []byte("bootstrap.servers=" + otherBroker + "\n")}
 	const tls = "config: {tls: {enabled: true}}\nsecrets: {serverTLS: {name: coordsvc-tls}, "
 	for name, values := range map[string]string{
-		"plain":               "",
-		"no reflection":       "config: {grpc: {reflection: false}}",
-		"TLS":                 tls + "}",
-		"tokens":              tls + "tokens: {name: coordsvc-callers, key: tokens.txt}}",
-		"tokens without TLS":  "secrets: {tokens: {name: coordsvc-callers, key: tokens.txt}}",
-		"client certificates": strings.Replace(tls, "enabled: true", "enabled: true, client-auth: require", 1) + "clientCA: {name: clients-ca}}\npolicy: {rules: [{callers: [\"cert:dashboard\"], prefixes: [orders]}]}",
+		"plain":                    "",
+		"no reflection":            "config: {grpc: {reflection: false}}",
+		"TLS":                      tls + "}",
+		"tokens":                   tls + "tokens: {name: coordsvc-callers, key: tokens.txt}}",
+		"reference and properties": "configFrom: {kafkaBrokers: {secretKeyRef: {name: kafka, key: bootstrap.servers}}}\nsecrets: {kafkaProperties: {name: client}}",
+		"reference and clusters":   "configFrom: {kafkaBrokers: {configMapKeyRef: {name: kafka, key: bootstrap.servers}}}\nconfig: {clusters: {other: {brokers: ['" + otherBroker + "']}}}",
+		"tokens without TLS":       "secrets: {tokens: {name: coordsvc-callers, key: tokens.txt}}",
+		"client certificates":      strings.Replace(tls, "enabled: true", "enabled: true, client-auth: require", 1) + "clientCA: {name: clients-ca}}\npolicy: {rules: [{callers: [\"cert:dashboard\"], prefixes: [orders]}]}",
 	} {
 		t.Run(name, func(t *testing.T) {
-			brokers := kafkatest.Fake(t, 3).ListenAddrs()
+			brokers := strings.Join(kafkatest.Fake(t, 3).ListenAddrs(), ",")
 			ports := []string{kafkatest.ReservePort(t), kafkatest.ReservePort(t), kafkatest.ReservePort(t)}
-			args := slices.Concat(valuesArgs(t, values), []string{"--set", "config.kafka.brokers={" + strings.Join(brokers, ",") + "}",
+			args := slices.Concat(valuesArgs(t, values), []string{
 				"--set", "config.http.address=:" + ports[0], "--set", "config.grpc.address=:" + ports[1], "--set", "config.admin.address=:" + ports[2]})
-			objects := decode(t, render(t, helms["Helm 4"], "release", args...))
 			dir := t.TempDir()
+			environ := []string{"COORDSVC_CONFIG=" + filepath.Join(dir, "config/coordsvc.yaml"), "COORDSVC_IN_IMAGE=true"}
+			if strings.Contains(values, "kafkaBrokers") {
+				secrets["kafka"] = map[string][]byte{"bootstrap.servers": []byte(brokers)}
+				environ = append(environ, "COORDSVC_KAFKA_BROKERS="+brokers)
+			} else {
+				args = append(args, "--set", "config.kafka.brokers={"+brokers+"}")
+			}
+			wantCheck := `FINDCOORDINATOR.*\n(.*127\.0\.0\.1.*\n){3}`
+			if strings.Contains(values, "clusters:") {
+				wantCheck = `\n- +up .*\nother +up `
+			}
+
+			objects := decode(t, render(t, helms["Helm 4"], "release", args...))
 			writeMounted(t, objects, secrets, dir)
-			config := filepath.Join(dir, "config/coordsvc.yaml")
-			runService(t, program, config, ports[2])
-			runTestPod(t, objects, program, config)
+			runService(t, program, environ, ports[2])
+			require.Regexp(t, wantCheck, runTestPod(t, objects, program, environ))
 
 			work := t.TempDir()
 			require.NoError(t, os.WriteFile(work+"/client.crt", client.CertPEM, 0o600))
 			require.NoError(t, os.WriteFile(work+"/client.key", client.KeyPEM, 0o600))
 			require.NoError(t, os.CopyFS(work+"/api", os.DirFS("../../../api")))
-			output := runNotes(t, notes(t, args...), work, secrets, "PROGRAM="+program, "COORDSVC_CONFIG="+config)
+			output := runNotes(t, notes(t, args...), work, secrets, append(environ, "PROGRAM="+program)...)
 			require.Equal(t, 1, strings.Count(output, `{"result":{"key":"orders","coordinator":`), "REST:\n%s", output)
 			require.Equal(t, 1, strings.Count(output, "\"results\": [\n"), "gRPC:\n%s", output)
 			require.Contains(t, output, "kafka.brokers", "config")
-			require.Contains(t, output, "FINDCOORDINATOR", "brokers")
+			require.Regexp(t, wantCheck, output)
 		})
 	}
 }
@@ -178,10 +194,10 @@ func writeMounted(t *testing.T, objects []object, secrets map[string]map[string]
 }
 
 // runService starts "coordsvc serve" as the Pod would, and waits until it is ready. The process runs until the test ends.
-func runService(t *testing.T, program, config, adminPort string) {
+func runService(t *testing.T, program string, environ []string, adminPort string) {
 	t.Helper()
 	cmd := exec.Command(program, "serve", "--shutdown-drain-delay", "0s")
-	cmd.Env = []string{"COORDSVC_CONFIG=" + config, "COORDSVC_IN_IMAGE=true"}
+	cmd.Env = environ
 	var log bytes.Buffer
 	cmd.Stderr = &log
 	require.NoError(t, cmd.Start())
@@ -207,29 +223,35 @@ func runService(t *testing.T, program, config, adminPort string) {
 }
 
 // runTestPod runs the commands of the "helm test" Pod locally, with 127.0.0.1 in place of the headless Service's DNS
-// name.
-func runTestPod(t *testing.T, objects []object, program, config string) {
+// name, and returns their output. It expands $(VARIABLE) in the arguments, as the kubelet does.
+func runTestPod(t *testing.T, objects []object, program string, environ []string) string {
 	t.Helper()
 	output := ""
 	for _, c := range one[*corev1.Pod](t, objects).Spec.Containers {
 		for i := range c.Args {
 			c.Args[i] = strings.ReplaceAll(c.Args[i], "release-coordsvc-headless.kafka-tools.svc", "127.0.0.1")
+			for _, variable := range environ {
+				name, value, _ := strings.Cut(variable, "=")
+				c.Args[i] = strings.ReplaceAll(c.Args[i], "$("+name+")", value)
+			}
 		}
 		cmd := exec.Command(program, c.Args...)
-		cmd.Env = []string{"COORDSVC_CONFIG=" + config}
+		cmd.Env = environ
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s %v: %s", c.Name, c.Args, out)
 		output += string(out)
 	}
-	require.Contains(t, output, "FINDCOORDINATOR")
 	require.Contains(t, output, "ready")
+	return output
 }
 
 const kubectl = `#!/bin/sh
 [ "$1 $2" = "-n kafka-tools" ] || exit 1
 case "$3" in
 rollout | port-forward) ;;
-get) key=$(echo "$7" | sed 's/^jsonpath={.data.\(.*\)}$/\1/; s/\\//g'); base64 -w 0 <"$SECRETS/$5/$key" ;;
+get)
+	file="$SECRETS/$5/$(echo "$7" | sed 's/^jsonpath={.data.\(.*\)}$/\1/; s/\\//g')"
+	if [ "$4" = secret ]; then base64 -w 0 <"$file"; else cat "$file"; fi ;;
 exec) while [ "$1" != /coordsvc ]; do shift; done; shift; exec "$PROGRAM" "$@" ;;
 *) exit 1 ;;
 esac

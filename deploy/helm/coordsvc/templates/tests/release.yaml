@@ -32,7 +32,12 @@ spec:
   {{- end }}
   containers:
     {{- $host := printf "%s-headless.%s.svc" (include "coordsvc.fullname" .) .Release.Namespace }}
-    {{- $commands := dict "brokers" (list (empty (.Values.config | default dict).clusters | ternary "brokers" "clusters") "--timeout" "30s") }}
+    {{- $check := list (include "coordsvc.checkCommand" .) "--timeout" "30s" }}
+    {{- if include "coordsvc.reference" (list . "kafkaBrokers") }}
+    {{- /* For the service, this variable overrides the files. A command needs the flag, or it refuses files that name other brokers. */}}
+    {{- $check = append $check "--kafka-brokers=$(COORDSVC_KAFKA_BROKERS)" }}
+    {{- end }}
+    {{- $commands := dict "brokers" $check }}
     {{- if .Values.service.headless.enabled }}
     {{- $_ := set $commands "ready" (list "healthcheck" "--ready" "--admin-address" (printf "%s:%s" $host (include "coordsvc.adminPort" .))) }}
     {{- end }}
