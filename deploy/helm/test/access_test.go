@@ -247,10 +247,6 @@ func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T
 						require.Contains(t, errs, "would publish the API")
 						return
 					}
-					if service == sourceRanges && !slices.Contains([]string{"default", "disabled", "everybody", "gRPC range"}, policyName) {
-						require.Contains(t, errs, "- service.loadBalancerSourceRanges: ")
-						return
-					}
 					require.NoError(t, err, errs)
 
 					objects, want := decode(t, out), ""
@@ -273,74 +269,6 @@ func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T
 					}
 				})
 			}
-		}
-	}
-}
-
-// The chart may neither block the source ranges silently, nor open a port that a list may be meant to close to them.
-func TestNetworkPolicyAdmitsTheSourceRangesOrTheChartRefuses(t *testing.T) {
-	const pods, none = "[{podSelector: {}}]", "[]"
-	block := func(cidr string) string { return "[{ipBlock: {cidr: '" + cidr + "'}}]" }
-	nodes := block("172.16.0.0/20")
-	for name, c := range map[string]struct {
-		more, grpc, rest string
-		missingFrom      string // the lists that the error names, or empty if the chart accepts the values
-		canKeep          bool   // an explicit externalTrafficPolicy keeps the refused lists as they are
-	}{
-		"the ranges":              {grpc: ownNamespaceAndRange, rest: ownNamespaceAndRange},
-		"a wider block":           {grpc: block("8.0.0.0/6"), rest: none},
-		"nodes":                   {grpc: nodes, rest: nodes},
-		"nodes and tokens":        {more: withTokens, grpc: nodes, rest: nodes},
-		"only Pods":               {grpc: pods, rest: pods, missingFrom: "networkPolicy.grpcFrom and networkPolicy.httpFrom"},
-		"Pods for gRPC":           {grpc: pods, rest: none, missingFrom: "networkPolicy.grpcFrom", canKeep: true},
-		"Pods for REST and token": {more: withTokens, grpc: none, rest: pods, missingFrom: "networkPolicy.httpFrom", canKeep: true},
-		"a proxy for REST":        {grpc: ownNamespaceAndRange, rest: nodes, missingFrom: "networkPolicy.httpFrom", canKeep: true},
-		"a part of the range": {
-			grpc: block("10.9.0.0/16"), rest: block("10.9.0.0/16"),
-			missingFrom: "networkPolicy.grpcFrom and networkPolicy.httpFrom", canKeep: true,
-		},
-		"a part of an IPv6 range": {
-			more: "service: {loadBalancerSourceRanges: [10.0.0.0/8, '2001:db8::/32']}", grpc: block("2001:db8:1::/48"), rest: block("2001:db8:1::/48"),
-			missingFrom: "networkPolicy.grpcFrom and networkPolicy.httpFrom", canKeep: true,
-		},
-	} {
-		for helmName, program := range helms {
-			t.Run(name+"/"+helmName, func(t *testing.T) {
-				t.Parallel()
-				template := func(line string) (string, string, error) {
-					args := plainWith(t, sourceRanges, c.more, "networkPolicy: {grpcFrom: "+c.grpc+", httpFrom: "+c.rest+"}", line)
-					return helm(program, slices.Concat([]string{"template", "release", chart}, args)...)
-				}
-				callersOf := func(objects []object, port string) []caller {
-					return admitted(t, objects, one[*appsv1.Deployment](t, objects).Spec.Template.Labels, port)
-				}
-
-				out, errs, err := template("")
-				if c.missingFrom != "" {
-					require.Contains(t, errs, "are missing from "+c.missingFrom+", ")
-					require.Equal(t, c.canKeep, strings.Contains(errs, "To keep your lists"))
-					kept, _, keepErr := template("service: {externalTrafficPolicy: Local}")
-					require.Equal(t, c.canKeep, keepErr == nil)
-					for _, port := range []string{"grpc", "http"} {
-						if c.canKeep && strings.Contains(c.missingFrom, port) {
-							require.NotContains(t, callersOf(decode(t, kept), port), inRange, port)
-						}
-					}
-					out, errs, err = template(regexp.MustCompile(`networkPolicy: \{.*`).FindString(errs))
-				}
-				require.NoError(t, err, errs)
-
-				objects := decode(t, out)
-				require.EqualValues(t, "Local", named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy)
-				for port, list := range map[string]string{"grpc": c.grpc, "http": c.rest} {
-					got := callersOf(objects, port)
-					require.Contains(t, got, inRange, port)
-					if list != none {
-						require.NotContains(t, got, outOfRange, port)
-						require.Equal(t, strings.Contains(list, "podSelector"), slices.Contains(got, neighbor), port)
-					}
-				}
-			})
 		}
 	}
 }

@@ -69,10 +69,6 @@ func revisions(t *testing.T) (made []revision) {
 					require.Contains(t, errs, "would publish the API", r.name)
 					continue
 				}
-				if r.ranges && list != "" {
-					require.Contains(t, errs, "- service.loadBalancerSourceRanges: ", r.name)
-					continue
-				}
 				require.NoError(t, err, "%s: %s", r.name, errs)
 				r.objects = decode(t, out)
 				r.pod = one[*appsv1.Deployment](t, r.objects).Spec.Template.Labels
@@ -85,15 +81,17 @@ func revisions(t *testing.T) (made []revision) {
 
 // wantCallers returns who should be able to connect to an API port of a Pod while r is installed.
 func (r revision) wantCallers(port string, podChecks bool) []caller {
-	switch {
-	case r.listed[port] != nil:
-		return r.listed[port]
-	case r.checks && podChecks:
-		return callers
-	case !r.checks && r.ranges:
-		return []caller{neighbor, inRange}
+	want := r.listed[port]
+	if want == nil {
+		if r.checks && podChecks {
+			return callers
+		}
+		want = []caller{neighbor}
 	}
-	return []caller{neighbor}
+	if r.ranges && (podChecks || !r.checks) {
+		return slices.Concat(want, []caller{inRange})
+	}
+	return want
 }
 
 // During an upgrade or a rollback, the objects of one revision apply to the Pods of another. Whatever authentication

@@ -69,10 +69,8 @@ serviceAccount:
 networkPolicy:
   grpcFrom:
     - podSelector: {}
-    - ipBlock: {cidr: 10.0.0.0/8}
   httpFrom:
     - namespaceSelector: {}
-    - ipBlock: {cidr: 10.0.0.0/8}
   adminFrom:
     - namespaceSelector:
         matchLabels: {kubernetes.io/metadata.name: monitoring}

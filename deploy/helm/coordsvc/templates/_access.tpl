@@ -57,69 +57,66 @@ it opens only for Pods with this label, because the Pods that an upgrade has yet
 
 {{- define "coordsvc.checksCallersLabel" }}coordsvc/checks-callers: "true"{{ end }}
 
-{{/* The peers that may connect to a port of any Pod of the release, with or without that label, as JSON: (list . "http") */}}
+{{/*
+The peers that may connect to a port of any Pod of the release, with or without that label, as JSON: (list . "http"). With
+authentication, the source ranges are missing here, because they may connect only to the Pods with the label.
+*/}}
 {{- define "coordsvc.peers" -}}
 {{- $root := index . 0 -}}
-{{- $listed := index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) -}}
-{{- $peers := $listed | default (list (dict "podSelector" dict)) -}}
-{{- if or (include "coordsvc.listsNodes" $root) (not (or $listed (include "coordsvc.checksCallers" $root))) -}}
+{{- $peers := index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) | default (list (dict "podSelector" dict)) -}}
+{{- if not (include "coordsvc.checksCallers" $root) -}}
+{{- $peers = concat $peers (include "coordsvc.rangePeers" . | fromJsonArray) -}}
+{{- end -}}
+{{- toJson $peers -}}
+{{- end }}
+
+{{/* The source ranges that the chart admits on a port, as peers in JSON: (list . "http"). A port without a list gets all of them. */}}
+{{- define "coordsvc.rangePeers" -}}
+{{- $root := index . 0 -}}
+{{- $hasList := index $root.Values.networkPolicy (printf "%sFrom" (index . 1)) -}}
+{{- $peers := list -}}
 {{- range $root.Values.service.loadBalancerSourceRanges -}}
+{{- if not (and $hasList (include "coordsvc.listsDecide" (list $root .))) -}}
 {{- $peers = append $peers (dict "ipBlock" (dict "cidr" .)) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $peers -}}
 {{- end }}
 
-{{/* The CIDRs of the ipBlocks that the user lists for a port, as JSON: (list . "http") */}}
-{{- define "coordsvc.listedBlocks" -}}
-{{- $blocks := list -}}
-{{- range index (index . 0).Values.networkPolicy (printf "%sFrom" (index . 1)) -}}
-{{- with .ipBlock }}{{ $blocks = append $blocks .cidr }}{{ end -}}
-{{- end -}}
-{{- toJson $blocks -}}
-{{- end }}
-
-{{/* The network bits of an IPv4 CIDR, so that hasPrefix finds a block inside another: 10.0.0.0/8 is "4:00001010". Every IPv6 CIDR is "6:". */}}
-{{- define "coordsvc.networkBits" -}}
-{{- if contains ":" . -}}
-6:
-{{- else -}}
-{{- $bits := "" -}}
-{{- range splitList "." (dir .) }}{{ $bits = printf "%s%08b" $bits (atoi .) }}{{ end -}}
-4:{{ trunc (base . | atoi) $bits }}
-{{- end -}}
-{{- end }}
-
 {{/*
-"true" if both ports list ipBlocks, and all of them lie outside the source ranges. The load balancer would then serve nobody, unless these
-blocks are the nodes or the load balancer itself, through which the callers from the ranges can already connect.
+"true" if an ipBlock in `grpcFrom` or `httpFrom` overlaps a source range, so that the lists decide about that range: (list . "10.0.0.0/8").
+An `except` doesn't undo the overlap, because adding the range would admit the very addresses that it excludes.
 */}}
-{{- define "coordsvc.listsNodes" -}}
-{{- $grpc := include "coordsvc.listedBlocks" (list . "grpc") | fromJsonArray -}}
-{{- $http := include "coordsvc.listedBlocks" (list . "http") | fromJsonArray -}}
-{{- $areOutside := and $grpc $http -}}
-{{- range concat $grpc $http -}}
-{{- $block := include "coordsvc.networkBits" . -}}
-{{- range $.Values.service.loadBalancerSourceRanges -}}
-{{- $range := include "coordsvc.networkBits" . -}}
-{{- if or (hasPrefix $block $range) (hasPrefix $range $block) }}{{ $areOutside = false }}{{ end -}}
+{{- define "coordsvc.listsDecide" -}}
+{{- $policy := (index . 0).Values.networkPolicy -}}
+{{- $range := include "coordsvc.networkBits" (index . 1) -}}
+{{- $overlaps := false -}}
+{{- range concat ($policy.grpcFrom | default list) ($policy.httpFrom | default list) -}}
+{{- with .ipBlock -}}
+{{- $block := include "coordsvc.networkBits" .cidr -}}
+{{- $overlaps = or $overlaps (hasPrefix $block $range) (hasPrefix $range $block) -}}
 {{- end -}}
 {{- end -}}
-{{- if $areOutside }}true{{ end -}}
+{{- if $overlaps }}true{{ end -}}
 {{- end }}
 
-{{/* The source ranges that no listed ipBlock of a port contains, as JSON: (list . "http") */}}
-{{- define "coordsvc.unlistedRanges" -}}
-{{- $ranges := (index . 0).Values.service.loadBalancerSourceRanges | default list -}}
-{{- range $block := include "coordsvc.listedBlocks" . | fromJsonArray -}}
-{{- $hasExactBits := or (not (contains ":" $block)) (hasSuffix "/0" $block) -}}
-{{- range $ranges -}}
-{{- if or (eq . $block) (and $hasExactBits (hasPrefix (include "coordsvc.networkBits" $block) (include "coordsvc.networkBits" .))) -}}
-{{- $ranges = without $ranges . -}}
+{{/* The IP version and the network bits of a CIDR, so that hasPrefix finds a block inside another: 10.0.0.0/8 is "4:00001010". */}}
+{{- define "coordsvc.networkBits" -}}
+{{- /* These are the bits before and after the "::" of an IPv6 address, which stands for as many zeros as are missing. */ -}}
+{{- $halves := list -}}
+{{- range splitList "::" (dir .) -}}
+{{- $bits := "" -}}
+{{- range splitList ":" . | compact -}}
+{{- if contains "." . -}}
+{{- range splitList "." . }}{{ $bits = printf "%s%08b" $bits (atoi .) }}{{ end -}}
+{{- else -}}
+{{- $bits = printf "%s%016b" $bits (printf "0x%s" . | int) -}}
 {{- end -}}
 {{- end -}}
+{{- $halves = append $halves $bits -}}
 {{- end -}}
-{{- toJson $ranges -}}
+{{- $zeros := repeat (join "" $halves | len | sub 128 | max 0 | int) "0" -}}
+{{ contains ":" . | ternary 6 4 }}:{{ join $zeros $halves | trunc (base . | atoi) }}
 {{- end }}
 
 {{/* The API ports for which the user lists no peers, as JSON. */}}
@@ -152,7 +149,10 @@ service.type
 {{- define "coordsvc.reliesOnAddresses" -}}
 {{- $root := index . 0 -}}
 {{- $peers := list -}}
-{{- range index . 1 }}{{ $peers = concat $peers (include "coordsvc.peers" (list $root .) | fromJsonArray) }}{{ end -}}
+{{- range index . 1 -}}
+{{- $peers = concat $peers (include "coordsvc.peers" (list $root .) | fromJsonArray) -}}
+{{- if index $root.Values.networkPolicy (printf "%sFrom" .) }}{{ $peers = concat $peers (include "coordsvc.rangePeers" (list $root .) | fromJsonArray) }}{{ end -}}
+{{- end -}}
 {{- range $root.Values.networkPolicy.extraIngress }}{{ $peers = concat $peers (.from | default list) }}{{ end -}}
 {{- $relies := false -}}
 {{- range $peers -}}

@@ -3,7 +3,7 @@ Refuse values that the schema cannot check because they depend on each other. Th
 the value and the reason. These checks catch common mistakes, so the service may still refuse a setting when it starts.
 */ -}}
 {{- $m := list -}}
-{{- range tuple "clusters" "listeners" "secretFiles" "serverTLS" "auth" "strangers" "sourceRanges" "kerberos" "texts" "limits" "image" "resources" "availability" "exposure" "metrics" "extras" -}}
+{{- range tuple "clusters" "listeners" "secretFiles" "serverTLS" "auth" "strangers" "kerberos" "texts" "limits" "image" "resources" "availability" "exposure" "metrics" "extras" -}}
 {{- range include (printf "coordsvc.check.%s" .) $ | splitList "\n" -}}
 {{- $m = append $m (trim .) -}}
 {{- end -}}
