@@ -273,11 +273,38 @@ func TestServiceKeepsTheCallersAddressesIfTheNetworkPolicyNeedsThem(t *testing.T
 	}
 }
 
+func TestOnlyExtraRulesThatRestrictAnAPIPortChangeTheTrafficPolicy(t *testing.T) {
+	const pods = "networkPolicy: {grpcFrom: [{podSelector: {}}], httpFrom: [{podSelector: {}}]}"
+	for name, c := range map[string]struct{ values, ports, want string }{
+		"all ports":           {pods, "[]", "Local"},
+		"all TCP ports":       {pods, "[{protocol: TCP}]", "Local"},
+		"REST by name":        {pods, "[{port: admin}, {port: http}]", "Local"},
+		"gRPC by number":      {pods, "[{port: 9090}]", "Local"},
+		"range with REST":     {pods, "[{port: 8000, endPort: 8080}]", "Local"},
+		"range between them":  {pods, "[{port: 8081, endPort: 9089}]", ""},
+		"admin by name":       {pods, "[{port: admin}]", ""},
+		"admin by number":     {pods, "[{port: 8081}]", ""},
+		"UDP":                 {pods, "[{protocol: UDP, port: 8080}]", ""},
+		"ports that are open": {withTokens, "[]", ""},
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				rule := "networkPolicy: {extraIngress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}], ports: " + c.ports + "}]}"
+				objects := decode(t, render(t, program, "release", plainWith(t, nodePort, c.values, rule)...))
+				require.EqualValues(t, c.want, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy)
+			})
+		}
+	}
+}
+
 func TestSourceRangesForEverybodyWorkWithAnyTrafficPolicy(t *testing.T) {
 	for _, chosen := range []string{"", "Local", "Cluster"} {
 		values := "service: {type: LoadBalancer, loadBalancerSourceRanges: [0.0.0.0/0], externalTrafficPolicy: '" + chosen + "'}"
-		objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values)...))
-		require.EqualValues(t, chosen, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy)
+		for _, more := range []string{"", "networkPolicy: {extraIngress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}"} {
+			objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values, more)...))
+			require.EqualValues(t, chosen, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy, more)
+		}
 	}
 }
 

@@ -142,21 +142,46 @@ service.type
 {{- end -}}
 {{- end }}
 
+{{/* The peers of the rules in `extraIngress` that apply to an API port, as JSON: (list . "http") */}}
+{{- define "coordsvc.extraPeers" -}}
+{{- $root := index . 0 -}}
+{{- $name := index . 1 -}}
+{{- $number := include (printf "coordsvc.%sPort" $name) $root | int -}}
+{{- $peers := list -}}
+{{- range $root.Values.networkPolicy.extraIngress -}}
+{{- $applies := not .ports -}}
+{{- range .ports -}}
+{{- $hasNumber := and (le (int .port) $number) (le $number (.endPort | default .port | int)) -}}
+{{- if and (eq (.protocol | default "TCP") "TCP") (or (not .port) (eq (toString .port) $name) $hasNumber) }}{{ $applies = true }}{{ end -}}
+{{- end -}}
+{{- if $applies }}{{ $peers = concat $peers (.from | default list) }}{{ end -}}
+{{- end -}}
+{{- toJson $peers -}}
+{{- end }}
+
 {{/*
-"true" if the NetworkPolicy tells callers apart by their address, in the peers of some ports or in `extraIngress`:
-(list . (list "grpc" "http")). A block for all addresses, such as 0.0.0.0/0, admits a caller whichever address the Pod sees.
+"true" if the NetworkPolicy of the new Pods tells callers apart by their address on one of these ports: (list . (list "grpc" "http")).
+A block for all addresses, such as 0.0.0.0/0, admits a caller whichever address the Pod sees, so other blocks of its IP version don't matter.
 */}}
 {{- define "coordsvc.reliesOnAddresses" -}}
 {{- $root := index . 0 -}}
-{{- $peers := list -}}
-{{- range index . 1 -}}
-{{- $peers = concat $peers (include "coordsvc.peers" (list $root .) | fromJsonArray) -}}
-{{- if index $root.Values.networkPolicy (printf "%sFrom" .) }}{{ $peers = concat $peers (include "coordsvc.rangePeers" (list $root .) | fromJsonArray) }}{{ end -}}
-{{- end -}}
-{{- range $root.Values.networkPolicy.extraIngress }}{{ $peers = concat $peers (.from | default list) }}{{ end -}}
 {{- $relies := false -}}
+{{- range $port := index . 1 -}}
+{{- $peers := list -}}
+{{- /* With authentication, a port without a list is open to everybody. */ -}}
+{{- if or (index $root.Values.networkPolicy (printf "%sFrom" $port)) (not (include "coordsvc.checksCallers" $root)) -}}
+{{- range list "coordsvc.peers" "coordsvc.rangePeers" "coordsvc.extraPeers" -}}
+{{- $peers = concat $peers (include . (list $root $port) | fromJsonArray) -}}
+{{- end -}}
+{{- end -}}
+{{- $admitsAll := dict -}}
 {{- range $peers -}}
-{{- with .ipBlock }}{{ $relies = or $relies .except (not (hasSuffix "/0" .cidr)) }}{{ end -}}
+{{- with .ipBlock -}}
+{{- $version := contains ":" .cidr | ternary "IPv6" "IPv4" -}}
+{{- $_ := set $admitsAll $version (or (get $admitsAll $version) (and (hasSuffix "/0" .cidr) (not .except))) -}}
+{{- end -}}
+{{- end -}}
+{{- $relies = or $relies (has false (values $admitsAll)) -}}
 {{- end -}}
 {{- if and $root.Values.networkPolicy.enabled $relies }}true{{ end -}}
 {{- end }}
