@@ -152,6 +152,8 @@ func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
 		"https://keycloak.auth.svc.cluster.local/realms/kubernetes": anybody,
 		"https://10.0.0.5:8443/realms/prod":                         anybody,
 		"https://login.example:6443/realms/prod":                    anybody,
+		"https://keycloak.k8s.local/realms/prod":                    anybody,
+		"https://dex.prod.k8s.local":                                anybody,
 		"https://kubernetes.example":                                anybody,
 		"https://cognito-idp.eu-west-1.amazonaws.com/a":             anybody,
 		"https://accounts.google.com":                               anybody,

@@ -12,10 +12,10 @@
 "true" if every Pod can get a token that the service accepts. A Pod chooses the audience of its service account token, so with the issuer
 of a Kubernetes cluster, only client certificates or a policy restrict the callers. A token file doesn't, because either token is enough.
 The issuer is a cluster if the policy names a service account, or if its URL is that of an API server or has one of the hosts below,
-which belong to EKS, GKE, AKS, DigitalOcean, Alibaba's ACK, ROSA, kOps and OKE.
+which belong to EKS, GKE, AKS, DigitalOcean, Alibaba's ACK, ROSA and OKE.
 */}}
 {{- define "coordsvc.acceptsEveryPod" -}}
-{{- $apiServer := `(kubernetes(\.default(\.svc(\.[^/:]*)?)?)?(:[0-9]+)?|([0-9.]+|\[.*\])(:443)?|[^/]+:6443)/?$` -}}
+{{- $apiServer := `(kubernetes(\.default(\.svc(\.[^/:]*)?)?)?(:[0-9]+)?|([0-9.]+|\[.*\]|api\.[^/]+\.k8s\.local)(:443)?|[^/]+:6443)/?$` -}}
 {{- $hosts := list
   `oidc[.-]eks\.[^/]+`
   `container\.googleapis\.com`
@@ -23,7 +23,6 @@ which belong to EKS, GKE, AKS, DigitalOcean, Alibaba's ACK, ROSA, kOps and OKE.
   `[^/]+\.k8s\.ondigitalocean\.com`
   `oidc-ack-[^/]+`
   `oidc\.[^/]+\.openshiftapps\.com|rh-oidc\.[^/]+`
-  `[^/]+\.k8s\.local`
   `objectstorage\.[^/]+\.oraclecloud\.com/n/[^/]+/b/oidc`
 -}}
 {{- $issuer := include "coordsvc.plain" (list . "auth.oidc.issuer") -}}
