@@ -75,7 +75,8 @@ type CoordinatorServiceClient interface {
 	//
 	// Every key belongs to one partition of an internal topic, such as `__consumer_offsets`, and the
 	// leader of that partition is the key's coordinator. For each partition, the response has the
-	// number of keys and the broker that takes over if the leader stops.
+	// number of keys and the broker that takes over if the leader stops. `totals` adds up the
+	// partitions and keys of each broker.
 	//
 	// Without `key_type`, `brokers` also says whether it is safe to stop each broker. `strict` and
 	// the `ignore_*` fields apply to these verdicts.
@@ -256,7 +257,8 @@ type CoordinatorServiceServer interface {
 	//
 	// Every key belongs to one partition of an internal topic, such as `__consumer_offsets`, and the
 	// leader of that partition is the key's coordinator. For each partition, the response has the
-	// number of keys and the broker that takes over if the leader stops.
+	// number of keys and the broker that takes over if the leader stops. `totals` adds up the
+	// partitions and keys of each broker.
 	//
 	// Without `key_type`, `brokers` also says whether it is safe to stop each broker. `strict` and
 	// the `ignore_*` fields apply to these verdicts.

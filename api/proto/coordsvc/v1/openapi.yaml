@@ -113,6 +113,14 @@ openapiOptions:
       option:
         jsonSchema:
           required: [partitions, notSeen, brokers, gaps]
+    - message: coordsvc.v1.BrokerTotals
+      option:
+        jsonSchema:
+          required: [nodeId]
+    - message: coordsvc.v1.Total
+      option:
+        jsonSchema:
+          required: [count, complete]
     - message: coordsvc.v1.RunningBroker
       option:
         jsonSchema:
@@ -210,6 +218,9 @@ openapiOptions:
         pattern: &duration "^[^1-9-]*[1-9][0-9.]* *[^0-9. -][^-]*$"
         example: '"2.5s"'
     - field: coordsvc.v1.GetCoordinatorRequest.timeout
+      option:
+        pattern: *duration
+    - field: coordsvc.v1.ListBrokersRequest.timeout
       option:
         pattern: *duration
     - field: coordsvc.v1.ListPartitionsRequest.timeout
