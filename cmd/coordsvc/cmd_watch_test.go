@@ -17,19 +17,21 @@ import (
 )
 
 // The field "script" gives the results of consecutive lookups, one character per lookup. 1 or 2 is the
-// coordinator's node id, W is node 1 with a warning, 0 is no coordinator, and E is a failed call. Once the
-// script runs out, its last result repeats.
+// coordinator's node id, W is node 1 with a warning, 0 is no coordinator, and E is a failed call. L is
+// node 1 from a lookup that takes 8 seconds. Once the script runs out, its last result repeats.
 func TestWatchPrintsEachChangeUntilTheCoordinatorIsStable(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string
 		lines  string
 		took   time.Duration
 	}{
-		"stable from the start":       {"1", "orders  a:1 (1)\n", 10 * time.Second},
-		"the coordinator moves twice": {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
-		"a warning":                   {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
-		"two failed calls":            {"11E1E1", "orders  a:1 (1)\n" + strings.Repeat("BROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 2), 14 * time.Second},
-		"a long outage":               {"1EEE1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 13 * time.Second},
+		"stable from the start":        {"1", "orders  a:1 (1)\n", 10 * time.Second},
+		"the coordinator moves twice":  {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
+		"a warning":                    {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
+		"two failed calls":             {"11E1E1", "orders  a:1 (1)\n" + strings.Repeat("BROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 2), 15 * time.Second},
+		"a long outage":                {"1EEE1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 14 * time.Second},
+		"a slow lookup ends an outage": {"1EL1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 20 * time.Second},
+		"the last lookup is slow":      {"11111L2", "orders  a:1 (1)\norders  a:1 (2)\n", 24 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -38,6 +40,10 @@ func TestWatchPrintsEachChangeUntilTheCoordinatorIsStable(t *testing.T) {
 					next := script[0]
 					if len(script) > 1 {
 						script = script[1:]
+					}
+					if next == 'L' {
+						time.Sleep(8 * time.Second)
+						next = '1'
 					}
 					switch next {
 					case 'E':
