@@ -22,7 +22,11 @@ import (
 
 func (n network) fakeServer(t *testing.T, handle http.HandlerFunc) string {
 	t.Helper()
-	server := &httptest.Server{Listener: n.listen(t), Config: &http.Server{Handler: handle}}
+	likeTheService := func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Coordsvc-Strict", "all")
+		handle(w, r)
+	}
+	server := &httptest.Server{Listener: n.listen(t), Config: &http.Server{Handler: http.HandlerFunc(likeTheService)}}
 	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL

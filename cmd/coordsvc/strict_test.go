@@ -37,7 +37,7 @@ func TestChecksAreStrictUnlessTheCallerSaysOtherwise(t *testing.T) {
 
 			response := httptest.NewRecorder()
 			n.proxyTo(t, s.url).ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
-			require.Equal(t, "all", response.Header().Get("Coordsvc-Strict"), "without it, the commands distrust a pass with gaps")
+			require.Equal(t, "all", response.Header().Get("Coordsvc-Strict"), "without it, the commands refuse a strict pass")
 		}
 	})
 }
@@ -65,54 +65,39 @@ func TestChecksFailIfTheServiceDoesNotKnowStrict(t *testing.T) {
 	})
 }
 
-func TestStrictChecksFailIfTheServicePassesDespiteAMissingACL(t *testing.T) {
+func TestStrictChecksPassOnlyIfTheServiceSaysThatItIsStrict(t *testing.T) {
 	t.Parallel()
-	const (
-		acl          = `,"missingAcl":{"operation":"DESCRIBE"}}]`
-		count        = `"notChecked":[{"kind":"PARTITION_COUNT"` + acl
-		deniedTopics = `"notChecked":[{"kind":"TOPICS","fact":"topics that a DENY ACL may hide"` + acl
-		zooKeeper    = `"notChecked":[{"kind":"TOPIC_SETTINGS","fact":"whether ZooKeeper is up"` + acl
-		safe         = `"verdict":"SAFE",`
-		whole        = `"whole":true,`
-	)
+	const gap = `"notChecked":[{"kind":"PARTITION_COUNT","missingAcl":{"operation":"DESCRIBE"}}]`
 
 	simulate(t, func(t *testing.T, n network) {
 		for _, c := range []struct {
-			command, fields string
-			code            int
+			command, fields           string
+			withHeader, withoutHeader int
 		}{
-			{"ok-to-stop 2", safe + count, exitUsage},
-			{"ok-to-stop 2 --ignore-quorum", safe + count, exitUsage},
-			{"ok-to-stop 2 --no-strict", safe + count, exitOK},
-			{"ok-to-stop 2", `"verdict":"NOT_SAFE",` + count, exitFailed},
-			{"ok-to-stop 2", safe + `"notChecked":[{"kind":"PARTITION_COUNT"}]`, exitOK},
-			{"ok-to-stop 2", safe + deniedTopics, exitUsage},
-			{"ok-to-stop 2 --ignore-quorum", safe + deniedTopics, exitUsage},
-			{"ok-to-stop 2", safe + `"notChecked":[{"kind":"KEYS"` + acl, exitOK},
-			{"is-whole", whole + deniedTopics, exitUsage},
-			{"is-whole", whole + `"notChecked":[{"kind":"MIN_IN_SYNC"` + acl, exitUsage},
-			{"is-whole", whole + count, exitUsage},
-			{"is-whole --no-strict", whole + count, exitOK},
-			{"is-whole", count, exitFailed},
-			{"is-whole", whole + zooKeeper, exitUsage},
+			{"ok-to-stop 2", `"verdict":"SAFE"`, exitOK, exitUsage},
+			{"ok-to-stop 2", `"verdict":"SAFE",` + gap, exitOK, exitUsage},
+			{"ok-to-stop 2 --no-strict", `"verdict":"SAFE",` + gap, exitOK, exitOK},
+			{"ok-to-stop 2", `"verdict":"NOT_SAFE"`, exitFailed, exitFailed},
+			{"is-whole", `"whole":true`, exitOK, exitUsage},
+			{"is-whole", `"whole":true,` + gap, exitOK, exitUsage},
+			{"is-whole --no-strict", `"whole":true,` + gap, exitOK, exitOK},
+			{"is-whole", gap, exitFailed, exitFailed},
 		} {
-			server := n.serverRespondingWith(t, http.StatusOK, "{"+c.fields+"}")
-			for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
-				got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + server + " " + flags)}.run(t)
-				require.Equal(t, c.code, got.code, "%s %s with %s: %v", c.command, flags, c.fields, got)
-				if c.code == exitUsage {
-					require.Contains(t, got.err, "is too old for a strict check")
-					require.Empty(t, got.out, "a script must not read SAFE")
-				}
-			}
+			current := n.serverRespondingWith(t, http.StatusOK, "{"+c.fields+"}")
+			old := n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Del("Coordsvc-Strict")
+				fmt.Fprint(w, "{"+c.fields+"}")
+			})
 
-			if c.code == exitUsage { // a service that is strict in all checks has decided that the gap doesn't matter
-				current := n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
-					w.Header().Set("Coordsvc-Strict", "all")
-					fmt.Fprint(w, "{"+c.fields+"}")
-				})
-				got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + current)}.run(t)
-				require.Equal(t, exitOK, got.code, "%s with %s: %v", c.command, c.fields, got)
+			for server, code := range map[string]int{current: c.withHeader, old: c.withoutHeader} {
+				for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
+					got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + server + " " + flags)}.run(t)
+					require.Equal(t, code, got.code, "%s %s with %s: %v", c.command, flags, c.fields, got)
+					if code == exitUsage {
+						require.Contains(t, got.err, "is too old for a strict check")
+						require.Empty(t, got.out, "a script must not read SAFE")
+					}
+				}
 			}
 		}
 	})
