@@ -52,7 +52,11 @@ func (r *Report) Summary() Summary {
 		said = append(said, r.facts.Evidence.FrozenClause())
 	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outageAdvice == "": // report a likely crash before lag
 		lead = r.Reasons[crash]
-		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
+		link := ", because "
+		if r.whole { // the cluster is unhealthy whether or not the suspicion is right
+			link = ", and "
+		}
+		s = r.headline(link, english.Brokers(lead.suspects)+" may have just failed")
 		s.addEffects(lead.effects)
 	default:
 		s = r.headline(", because ", lead.cause)
