@@ -130,3 +130,22 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		require.Equal(t, c.want, c.got.IsOutage(), "%s: %s", name, c.got.Message)
 	}
 }
+
+func TestIsWholeDoesNotTakeControllersForStoppedBrokersIfItCannotReadTheQuorum(t *testing.T) {
+	named := func(ids string, hosts []string, changes ...change) *Report {
+		return newJudge(changes...).Whole(nodes(ids), hosts)
+	}
+	denied, host := quorumNotSeenBy(noACL), []string{`"controller-9"`}
+
+	checkDecisions(t, map[string]decisionCase{
+		"the request failed":    {named("123789", nil, quorumNotSeenBy(wasReset)), Unknown, "NODE_NOT_IDENTIFIED QUORUM_SILENT", true},
+		"an ACL is missing":     {named("123789", nil, denied, strict), Unknown, "NODE_NOT_IDENTIFIED QUORUM_NOT_SEEN", false},
+		"the quorum is ignored": {named("123789", nil, denied, withIgnoreQuorum), Unknown, "NODE_NOT_IDENTIFIED", true},
+		"a controller's host":   {named("", host, denied), Unknown, "NODE_NOT_IDENTIFIED", true},
+		"only running brokers":  {named("123", nil, denied), Safe, "", false},
+		"the quorum is known":   {named("1236", host, voters("789", "")), Wait, "BROKER_DOWN", true},
+	})
+
+	require.Equal(t, "coordsvc cannot tell whether the cluster is healthy, because it could not check node 8 and node 9.", named("189", nil, denied).Summary().Headline)
+	require.Equal(t, "The cluster is not healthy, because broker 4 is down.", named("1489", nil, denied, topic("a", "124", "12", 1)).Summary().Headline)
+}
