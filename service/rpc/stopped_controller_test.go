@@ -23,16 +23,18 @@ type fetchingQuorum struct {
 	// newLeader, if set, takes over 250 ms into the call. Its clock is an hour behind.
 	newLeader int32
 	lagging   map[int32][]int32
+	topics    []democluster.Topic
 	roundTrip time.Duration
 }
 
 // link starts the cluster. Make the call at once, because the events are timed from now.
 func (f fetchingQuorum) link(t *testing.T) *link {
 	began := time.Now()
-	layout := democluster.Layout{Brokers: 3, Voters: f.voters, Lagging: f.lagging}
+	layout := democluster.Layout{Brokers: 3, Voters: f.voters, Lagging: f.lagging, Topics: f.topics}
 	layout.Alter = func(_ int32, resp kafkawire.Response) {
 		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 			f.describe(quorum.Partition, time.Since(began).Milliseconds())
+			quorum.Nodes = []kafkawire.QuorumNode{{NodeID: 8, Listeners: []kafkawire.QuorumListener{{Host: "controller-8", Port: 9093}}}}
 		}
 	}
 	return newLink(t, layout, max(f.roundTrip, time.Millisecond))
@@ -81,6 +83,8 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 	const overtimeEnds = 6 * time.Second
 	three, five, mixed := []int32{7, 8, 9}, []int32{5, 6, 7, 8, 9}, []int32{1, 2, 9}
 	second := durationpb.New(time.Second)
+	oneReplica := fetchingQuorum{voters: three, topics: []democluster.Topic{{Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}}
+	controllerHost := []string{"controller-8"}
 
 	for name, tc := range map[string]struct {
 		quorum fetchingQuorum
@@ -108,6 +112,10 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 		"a host":                     {fetchingQuorum{voters: three}, &request{Hosts: []string{"broker-1"}}, "", oneFetch},
 		"a host, stopped":            {fetchingQuorum{voters: three, stopped: 9}, &request{Hosts: []string{"broker-1"}}, "HOST_MAY_HAVE_VOTER", untilLagging},
 		"a host and a port":          {fetchingQuorum{voters: three, stopped: 9}, &request{Hosts: []string{"broker-1:9092"}}, "", atOnce},
+		"a controller's host":        {fetchingQuorum{voters: three}, &request{Hosts: controllerHost}, "", oneFetch},
+		"a broker may share it":      {oneReplica, &request{Hosts: controllerHost}, "HOST_MAY_HAVE_BROKER", atOnce},
+		"its broker is named":        {oneReplica, &request{Hosts: controllerHost, NodeIds: []int32{1}}, "", oneFetch},
+		"a controller's port":        {oneReplica, &request{Hosts: []string{"controller-8:9093"}}, "", oneFetch},
 		"a rack, stopped":            {fetchingQuorum{voters: three, stopped: 9}, &request{Racks: []string{"a"}}, "RACK_MAY_HAVE_VOTER", untilLagging},
 		"only brokers vote":          {fetchingQuorum{voters: []int32{1, 2, 3}}, &request{NodeIds: []int32{2}}, "", atOnce},
 		"the quorum is ignored":      {fetchingQuorum{voters: three, stopped: 9}, &request{NodeIds: []int32{8}, IgnoreQuorum: true}, "", atOnce},

@@ -27,6 +27,8 @@ type Options struct {
 	ByRack bool
 	// ByHost reports that the caller named a whole machine, which is a host without a port.
 	ByHost bool
+	// MayShareHost lists the brokers that may go down with a named host, although they advertise another name.
+	MayShareHost []int32
 	// MaySee reports whether the caller may see the name of a user topic. Nil allows all names.
 	MaySee func(topic string) bool
 }

@@ -27,7 +27,8 @@ func (s *Stop) stopsVoter() bool {
 // if a voter will or may stop, or if the caller of is-whole has named a voter that is not a running broker.
 func (s *Stop) ReliesOnVoters() bool {
 	namesVoter := slices.ContainsFunc(s.facts.Quorum.Voters, partitions.NodesOf(s.expected).Without(s.facts.Brokers).Has)
-	return s.stopsVoter() || s.unplacedVoters() != nil || namesVoter && !s.IgnoreQuorum
+	mayStopVoter := s.unplacedVoters() != nil || slices.ContainsFunc(s.MayShareHost, partitions.NodesOf(s.facts.Quorum.Voters).Has)
+	return !s.IgnoreQuorum && (s.stopsVoter() || mayStopVoter || namesVoter)
 }
 
 // votersNotConfirmed returns a reason if the call ended before it could tell whether the other voters are still running.
@@ -188,7 +189,8 @@ func votersLagging(s *Stop) *Reason {
 // report racks for controllers, and a controller may advertise another host name than a broker on the same machine. If the
 // caller has named a controller too, coordsvc assumes that it has named all that will stop.
 func (s *Stop) unplacedVoters() []int32 {
-	if s.IgnoreQuorum || s.Controllers != nil || !s.ByRack && !s.ByHost {
+	namesController := s.Controllers != nil || s.MayShareHost != nil
+	if s.IgnoreQuorum || namesController || !s.ByRack && !s.ByHost {
 		return nil
 	}
 	return filter(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.LaggingVoters()), func(node int32) bool { return !s.facts.IsBroker(node) })
@@ -216,7 +218,21 @@ func hostMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	message := "if controller " + english.Or(s.unplacedVoters()) + " runs on the host that you named, under another name, taking that host down would break the quorum"
-	return s.askForIDs(message, "a controller may run on this host", "If you know which nodes will stop, pass their ids instead of the host.")
+	return s.askForIDs(message, "a controller may run on this host", idsInsteadOfHost)
+}
+
+const idsInsteadOfHost = "If you know which nodes will stop, pass their ids instead of the host."
+
+// hostMayHaveBroker returns a reason if a broker that can't stop may run on a controller's host.
+func hostMayHaveBroker(s *Stop) *Reason {
+	blocked := s.blockedOnHost
+	if blocked == nil {
+		return nil
+	}
+	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
+	r := &Reason{Message: message, Advice: idsInsteadOfHost, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	r.effects = []string{blocked.answer("") + ", because " + blocked.Cause}
+	return r
 }
 
 // askForIDs returns a reason whose advice is to name the nodes by their ids, or to wait for the lagging voters if there are

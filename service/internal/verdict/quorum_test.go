@@ -83,3 +83,32 @@ func TestOkToStopReportsWhetherTheStopBreaksAnIgnoredQuorum(t *testing.T) {
 	require.False(t, judge(broker2, withIgnoreQuorum).BreaksQuorum())
 	require.False(t, judge(broker2, withIgnoreQuorum, noQuorum).BreaksQuorum())
 }
+
+func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testing.T) {
+	controller, dedicated := nodes("9"), voters("789", "")
+	byHost := func(c *cluster) { c.options.ByHost, c.options.MayShareHost = true, nodes("123") }
+	onlyReplica := topic("a", "2", "2", 1)
+	lagging := topic("b", "123", "13", 2)
+
+	checkDecisions(t, map[string]decisionCase{
+		"every broker can stop":        {judge(controller, byHost, dedicated), Safe, "", false},
+		"some brokers vote":            {judge(controller, byHost, voters("129", "")), Safe, "", false},
+		"the named controller is down": {judge(controller, byHost, voters("789", "9")), Safe, "", false},
+		"an only replica":              {judge(controller, byHost, dedicated, onlyReplica), Wait, "HOST_MAY_HAVE_BROKER", false},
+		"the topic is ignored":         {judge(controller, byHost, dedicated, onlyReplica, ignoreTopics("a")), Safe, "", false},
+		"the quorum is ignored":        {judge(controller, byHost, dedicated, onlyReplica, withIgnoreQuorum), Wait, "HOST_MAY_HAVE_BROKER", false},
+		"the controller's id":          {judge(controller, dedicated, onlyReplica), Safe, "", false},
+		"a replica lags":               {judge(controller, byHost, dedicated, lagging), Wait, "HOST_MAY_HAVE_BROKER", true},
+		"both":                         {judge(controller, byHost, dedicated, onlyReplica, lagging), Wait, "HOST_MAY_HAVE_BROKER", false},
+		"a broker is silent":           {judge(controller, byHost, dedicated, broker3IsSilent), Wait, "HOST_MAY_HAVE_BROKER", true},
+	})
+
+	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
+	require.Equal(t, Summary{
+		Headline: "Do not stop controller 9 yet, because broker 2 may run on this host under another name.",
+		Cause:    "broker 2 may run on this host under another name",
+		Effects:  []string{`It is not safe to stop broker 2, because 1 partition of topic "a" would go offline.`},
+		Action:   "If you know which nodes will stop, pass their ids instead of the host.",
+	}, both.Summary())
+	require.Subset(t, judge(controller, byHost, dedicated).Needed(), nodes("123"), "the second look must cover every broker")
+}

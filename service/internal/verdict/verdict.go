@@ -149,7 +149,20 @@ func (j *Judge) Stop(nodes []int32) *Report {
 		r.Nodes = distinct(nodes)
 		return r
 	}
-	return j.newStop(nodes, false).report(stopRules)
+	if j.MayShareHost != nil {
+		j.IndexByBroker()
+	}
+
+	s := j.newStop(nodes, false)
+	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
+	// If several can't stop, report one that waiting won't help.
+	for _, node := range j.MayShareHost {
+		r := j.newStop([]int32{node}, false).report(stopRules)
+		if r.Verdict != Safe && (s.blockedOnHost == nil || s.blockedOnHost.WaitingHelps) {
+			s.blockedOnHost = r
+		}
+	}
+	return s.report(stopRules)
 }
 
 // Whole checks whether the cluster is healthy, for the is-whole command. The first argument lists the nodes that the user
