@@ -2,8 +2,10 @@ package test
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,6 +55,7 @@ func TestKafkaRepairs(t *testing.T) {
 		{"replace a disk", replaceDisk},
 		{"retire a broker", retireBroker},
 		{"add replicas", addReplicas},
+		{"move coordinators", moveCoordinators},
 		{"save and restore offsets", saveAndRestoreOffsets},
 	}
 
@@ -123,6 +126,19 @@ func addReplicas(t *testing.T, version string) *incident {
 			}
 		}
 	}
+	return in
+}
+
+func moveCoordinators(t *testing.T, version string) *incident {
+	in := newIncident(t, kafkatest.Options{Version: version})
+	busy := in.partition(offsetsTopic).Leader
+	in.term.set("BUSY", strconv.Itoa(int(busy)))
+	in.follow("move-all-coordinators-off-a-broker")
+	in.eventually("the totals of the idle broker", func() bool {
+		out, err := in.term.try("coordsvc partitions")
+		return err == nil && regexp.MustCompile(fmt.Sprintf(`(?m)^%d +0 +0 +0$`, busy)).MatchString(out)
+	})
+	require.NotEqual(t, busy, in.partition(offsetsTopic).Leader)
 	return in
 }
 
