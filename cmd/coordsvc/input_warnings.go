@@ -82,6 +82,15 @@ func coordinatorIDs(keys []askedKey) []int {
 
 func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + ", not a key" }
 
+// withBrokerFlag names --broker in an error about a node id, and returns any other error unchanged. callFailure can't add
+// the flag, because it also serves commands that take node ids without a flag, such as "ok-to-stop 2".
+func withBrokerFlag(err error) error {
+	if wrongField(err) == "node_ids" {
+		return failf(exitUsage, "--broker: %s", callFailure(err))
+	}
+	return err
+}
+
 // printBrokerHints prints a hint for each node id that seems to be copied from a Kafka client's log. Clients log a
 // coordinator as 2147483647 minus the broker's id, so 2147483645 means broker 2.
 func printBrokerHints(w io.Writer, nodes []int32) {

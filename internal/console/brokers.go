@@ -84,6 +84,10 @@ type evenShare struct {
 	// show this average: the cluster is unhealthy, counts are missing, or the average is below minEvenShare.
 	Keys int
 	X    float64
+
+	total      int     // the keys of all brokers
+	incomplete bool    // total may be too low
+	exact      float64 // the average before rounding
 }
 
 // Kafka assigns keys to partitions by hash, so small differences between brokers are just chance. These thresholds keep
@@ -95,10 +99,6 @@ const (
 	// broker must also have at least twice the average.
 	minExcess = 20
 )
-
-func exactShare(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) float64 {
-	return float64(partitions(resp.GetPartitions()).of(kind).keys()) / float64(max(1, len(resp.GetBrokers())))
-}
 
 var (
 	stateUp           = mark{up, "Up"}
@@ -142,7 +142,8 @@ func (s *brokersScreen) read(p *page) error {
 	if _, ok := brokerOrders[s.sort]; !ok {
 		return &refusalError{"There is no such column", "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
-	err := p.fill(&s.req, "sort")
+	p.unused = []string{"nodeIds"} // the page compares all brokers
+	err := p.fill(&s.req, "sort", "nodeIds")
 	// Ask for all key types, because only then does ListPartitions report whether each broker is safe to stop.
 	s.req.KeyType = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED
 	return err
@@ -284,25 +285,30 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 	kind, share := listedKinds[column], &t.shares[column]
 	all := partitions(resp.GetPartitions()).of(kind)
 	highest := 1
-	for _, row := range t.Rows {
-		highest = max(highest, all.ledBy(row.Node).keys())
+	for _, b := range resp.GetTotals() {
+		keys, complete := totalOf(resp, b.GetNodeId(), kind)
+		highest = max(highest, keys)
+		share.total += keys
+		share.incomplete = share.incomplete || !complete
 	}
+	share.exact = float64(share.total) / float64(max(1, len(resp.GetBrokers())))
 	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
 
-	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) && t.allHealthy(resp) {
-		share.Keys = int(math.Round(exact))
+	if share.exact >= minEvenShare && !share.incomplete && t.allHealthy(resp) {
+		share.Keys = int(math.Round(share.exact))
 		share.X = percent(share.Keys)
 	}
 
 	for _, row := range t.Rows {
-		l := load{Noun: kind.Noun, Share: share}
+		total, complete := totalOf(resp, row.Node, kind)
+		l := load{Count: link{Text: atLeast(total, !complete)}, Noun: kind.Noun, Share: share, keys: total}
+		drawn := 0
 		for _, part := range all.ledBy(row.Node) {
 			if keys := int(part.GetKeys()); keys > 0 {
-				l.Pieces = append(l.Pieces, piece{percent(l.keys), percent(keys)})
-				l.keys += keys
+				l.Pieces = append(l.Pieces, piece{percent(drawn), percent(keys)})
+				drawn += keys
 			}
 		}
-		l.Count.Text = atLeast(l.keys, slices.Contains(row.running.GetNotCounted(), kind.Type) || all.ledBy(row.Node).notCounted())
 		if l.keys > 0 {
 			l.Count.URL = t.page.Link("keys", "keyType", kind.Type, "nodeIds", row.Node)
 		}
@@ -315,11 +321,6 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 func (t *brokerTable) allHealthy(resp *coordsvcv1.ListPartitionsResponse) bool {
 	fails := func(p *partition) bool { return p.GetHealth() != "HEALTHY" && p.GetProblem() != "" }
 	return t.allUp() && !slices.ContainsFunc(resp.GetPartitions(), fails)
-}
-
-func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
-	return !partitions(resp.GetPartitions()).of(kind).where(func(p *partition) bool { return !leaderless(p) }).notCounted() &&
-		!slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
 
 func (t *brokerTable) allUp() bool { return len(t.inState(stateUp)) == len(t.Rows) }
@@ -360,13 +361,13 @@ func (t *brokerTable) headline() string {
 }
 
 func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string {
-	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.shares[0].Keys
+	total, share := t.shares[0].total, t.shares[0].Keys
 	switch {
 	case total == 0 && (len(resp.GetGaps()) > 0 || resp.GetIncomplete()):
 		return "coordsvc could not count the groups on the brokers."
 	case total == 0:
 		return "The cluster has no groups yet."
-	case !allCounted(resp, groups):
+	case t.shares[0].incomplete:
 		return "The cluster has at least " + groups.count(total) + ", but coordsvc could not count the groups on every broker."
 	case !t.allHealthy(resp):
 		return ""
@@ -374,7 +375,7 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys
-	exact := exactShare(resp, groups)
+	exact := t.shares[0].exact
 	if times := float64(keys) / exact; times >= 2 && float64(keys)-exact >= minExcess {
 		return fmt.Sprintf("Broker %d coordinates %s, %.1f times an even share.", top.Node, groups.count(keys), times)
 	}

@@ -20,6 +20,7 @@ func (s *partitionsScreen) read(p *page) error {
 	// The exceptions only decide which brokers are safe to stop, which this page doesn't show.
 	p.unused = slices.Clone(exceptions)
 	err := p.fill(&s.req, exceptions...)
+	s.req.NodeIds = distinct(s.req.GetNodeIds())
 	if s.req.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
 		s.kind = kindOf(s.req.GetKeyType())
 	}
@@ -62,12 +63,16 @@ func (s *partitionsScreen) explainEmptyList(a *answer, resp *coordsvcv1.ListPart
 	if s.kind != nil {
 		a.Headline = plainHeadline("The internal topic for " + s.kind.Noun + "s is not visible")
 	}
-	if len(resp.GetGaps()) > 0 || len(resp.GetWarnings()) > 0 {
+	switch {
+	case len(resp.GetGaps()) > 0 || len(resp.GetWarnings()) > 0:
 		a.Tone = warn
-		return
+	case len(s.req.GetNodeIds()) == 0:
+		a.Cause = "Kafka tries to create each internal topic when a client first needs it. " +
+			"If a client is already waiting, look up its id on the Overview page to find out why."
 	}
-	a.Cause = "Kafka tries to create each internal topic when a client first needs it. " +
-		"If a client is already waiting, look up its id on the Overview page to find out why."
+	if len(s.req.GetNodeIds()) > 0 {
+		a.Headline = plainHeadline("No partition matches")
+	}
 }
 
 // summarize sets the headline, which counts the partitions in the worst state.
@@ -101,20 +106,23 @@ func (s *partitionsScreen) summarize(a *answer, all partitions) {
 
 // choices returns the links that select a key type.
 func (s *partitionsScreen) choices(p *page) []choice {
-	list := []choice{{link{"All", p.Link("partitions")}, s.kind == nil}}
+	list := []choice{{link{"All", p.Link("partitions", "nodeIds", s.req.GetNodeIds())}, s.kind == nil}}
 	for _, kind := range allKinds {
 		text := english.Capitalized(kind.Noun) + "s"
-		list = append(list, choice{link{text, p.Link("partitions", "keyType", kind.Type)}, s.kind == kind})
+		list = append(list, choice{link{text, p.Link("partitions", "keyType", kind.Type, "nodeIds", s.req.GetNodeIds())}, s.kind == kind})
 	}
 	return list
 }
 
 func (s *partitionsScreen) copies(p *page, resp *coordsvcv1.ListPartitionsResponse) *copies {
 	var flags []string
-	params := p.query()
+	params := p.query("nodeIds", s.req.GetNodeIds())
 	if s.kind != nil {
 		flags = []string{"--type", strings.ToLower(s.kind.Type.String())} // this command's default is all types, not groups
 		params.Set("keyType", s.kind.Type.String())
+	}
+	for _, node := range s.req.GetNodeIds() {
+		flags = append(flags, "--broker", decimal(node))
 	}
 	return &copies{"partitions", p.command("partitions", nil, flags...), p.curl("/v1/partitions", params), resp}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,4 +67,19 @@ func TestPartitionsPageSaysWhatFailsAndWhy(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOnlyThePartitionsPageFiltersByBroker(t *testing.T) {
+	simulateCluster(t, democluster.Scene("staging"), func(t *testing.T, c client) {
+		page := c.get("partitions?keyType=GROUP&nodeIds=2")
+		page.requireText(t, http.StatusOK, "All 17 coordinator partitions for groups are healthy", "For node 2", "--type group --broker 2", "keyType=GROUP&nodeIds=2")
+		require.Equal(t, slices.Repeat([]string{"2"}, 17), page.findAll(`data-label="Leader">([^<]*)`))
+		require.Contains(t, page.html, "keyType=TRANSACTION&amp;nodeIds=2")
+
+		c.get("partitions?nodeIds=7").requireText(t, http.StatusBadRequest, "can't find broker 7")
+		c.get("brokers?nodeIds=2").requireText(t, http.StatusOK, "All 3 brokers are up", "of 20 groups", "not used on this page")
+	})
+	simulateCluster(t, democluster.Scene("one-down"), func(t *testing.T, c client) {
+		c.get("partitions?nodeIds=1").requireText(t, http.StatusOK, "No partition matches")
+	})
 }

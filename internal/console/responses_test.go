@@ -87,7 +87,7 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 		{"lookup?keys=k", strings.Replace(results(`"finding":"UNREACHABLE"`), `"key"`, `"warning":"Broker 1 is dead.","key"`, 1),
 			[]string{"A coordinator is unreachable. Broker 1 is dead. Click one of its keys to find out why."}},
 		{"keys", `"incomplete":true,"totalSize":15`, []string{"At least 15 groups"}},
-		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"partitions":[{"keyType":"GROUP","leader":1,"keys":15,"keysNotCounted":true}]`,
+		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"totals":[{"nodeId":1,"groups":{"count":15}}]`,
 			[]string{"1 of 2 brokers is up", "could not count", "≥ 15", "2 address unknown", "Two share one. Fix it.", "Broker 2 is down."}},
 	} {
 		api := scriptedAPI{json: `{"brokers":[{"nodeId":1},{"nodeId":2,"state":"BROKER_STATE_DOWN"}],` + c.fields + `}`}
@@ -107,9 +107,10 @@ func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRe
 	return resp, r.fill(resp)
 }
 
-// brokersPage renders the brokers page for a cluster with three brokers. Each argument holds the JSON fields of a partition.
-func brokersPage(partitions ...string) reply {
-	json := `{"brokers":[{"nodeId":1},{"nodeId":2},{"nodeId":3}],"partitions":[{` + strings.Join(partitions, "},{") + `}]}`
+// brokersPage renders the brokers page for a cluster with three brokers. list names a repeated field of the ListPartitions
+// response, and each entry holds the JSON fields of one of its elements.
+func brokersPage(list string, entries ...string) reply {
+	json := `{"brokers":[{"nodeId":1},{"nodeId":2},{"nodeId":3}],"` + list + `":[{` + strings.Join(entries, "},{") + `}]}`
 	return record(console.New(runningAPI{scriptedAPI{json: json}}, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/brokers")
 }
 
@@ -120,14 +121,14 @@ func TestBrokersPageShowsHowUnevenlyGroupsAreSpread(t *testing.T) {
 		{31, 0}:  "Broker 1 coordinates 31 groups, 3.0 times an even share.",
 		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share would be 33.",
 	} {
-		const format = `"keyType":"GROUP","leader":%d,"keys":%d`
-		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).requireText(t, http.StatusOK, want)
+		const format = `"nodeId":%d,"groups":{"count":%d,"complete":true}`
+		brokersPage("totals", fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).requireText(t, http.StatusOK, want)
 	}
 }
 
 func TestWarningSharedBySeveralPartitionsIsShownOnce(t *testing.T) {
 	const fields = `"topic":"t","leader":1,"warning":"It has one replica."`
-	page := brokersPage(fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
+	page := brokersPage("partitions", fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
 	page.requireText(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
 	require.Equal(t, 1, strings.Count(page.withoutCopies(), "It has one replica."))
 }

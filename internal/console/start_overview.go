@@ -116,7 +116,6 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 // brokerTiles returns a tile for each broker, including those that are down. groupCounts is nil if the groups could not be
 // counted.
 func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
-	all := partitions(groupCounts.GetPartitions())
 	var missing []int32
 	for _, b := range whole.GetBrokerHealth() {
 		missing = append(missing, b.GetNodeId())
@@ -134,10 +133,9 @@ func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole
 		if tile.State == stateUp {
 			tile.StopURL = p.Link("ok-to-stop", "nodeIds", node)
 		}
-		led := all.ledBy(node)
-		if n := led.keys(); n > 0 {
-			tile.Groups = link{atLeast(n, led.notCounted()) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
-		} else if all != nil && !led.notCounted() && tile.State == stateUp {
+		if n, complete := totalOf(groupCounts, node, groups); n > 0 {
+			tile.Groups = link{atLeast(n, !complete) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
+		} else if complete && tile.State == stateUp {
 			tile.Groups.Text = "No groups"
 		}
 		tiles = append(tiles, tile)

@@ -192,7 +192,10 @@ func (c *Client) serviceError(ctx context.Context, path string, req proto.Messag
 	case "UNKNOWN_FIELD":
 		for _, violation := range detail[*errdetails.BadRequest](s).GetFieldViolations() {
 			if field := req.ProtoReflect().Descriptor().Fields().ByJSONName(violation.GetField()); field != nil {
-				return failure(codes.InvalidArgument, ReasonTooOld, false, "%s: "+tooOld, field.Name(), c.base, "option")
+				violation.Field = string(field.Name())
+				old := status.Convert(failure(codes.InvalidArgument, ReasonTooOld, false, "%s: "+tooOld, field.Name(), c.base, "option"))
+				old, _ = old.WithDetails(&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{violation}})
+				return old.Err()
 			}
 		}
 	case "NOT_FOUND":

@@ -27,6 +27,8 @@ type Count struct {
 	// Cut reports that the count may be too low because of a failure, such as a timeout. It is not set merely because an ACL
 	// is missing, or because a broker doesn't support listing this type of key.
 	Cut bool
+	// Disowned reports that a leader named another coordinator for its partitions, so any broker may have uncounted keys.
+	Disowned bool
 
 	loading   []int32
 	skipped   []int32 // leaders that coordsvc did not ask for their keys
@@ -108,6 +110,7 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 		if indexes := topic.disowned(of); indexes != nil && !c.lacksKeysOf(of.Node) {
 			why := Cause{Text: "Metadata shows broker " + decimal(of.Node) + " as the leader, but that broker names another coordinator"}
 			c.Gaps = append(c.Gaps, topic.keysGap("in "+topic.Names(indexes), why, of.Node))
+			c.Disowned = true
 		}
 		if of.Incomplete == (Cause{}) {
 			continue
