@@ -131,14 +131,33 @@ func addReplicas(t *testing.T, version string) *incident {
 
 func moveCoordinators(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
+	for n := range 9 {
+		request := kmsg.NewPtrInitProducerIDRequest()
+		request.TransactionalID = new(fmt.Sprint("tx-", n))
+		request.TransactionTimeoutMillis = 60_000
+		in.eventually("a producer id", func() bool {
+			resp, err := request.RequestWith(t.Context(), in.kafka)
+			return err == nil && resp.ErrorCode == 0
+		})
+	}
 	busy := in.partition(offsetsTopic).Leader
+	awaitTotals := func(totals string) {
+		row := regexp.MustCompile(fmt.Sprintf(`(?m)^%d +%s$`, busy, totals))
+		in.term.runUntil(in.operator, "coordsvc partitions", row.MatchString)
+		first := in.consumers[2] // its group is in the partition that moves
+		position := first.position.Load()
+		in.eventually("another commit", func() bool { return first.position.Load() > position })
+	}
+
 	in.term.set("BUSY", strconv.Itoa(int(busy)))
 	in.follow("move-all-coordinators-off-a-broker")
-	in.eventually("the totals of the idle broker", func() bool {
-		out, err := in.term.try("coordsvc partitions")
-		return err == nil && regexp.MustCompile(fmt.Sprintf(`(?m)^%d +0 +0 +0$`, busy)).MatchString(out)
-	})
+	awaitTotals(`0 +0 +0`)
 	require.NotEqual(t, busy, in.partition(offsetsTopic).Leader)
+
+	in.term.run(`kafka-reassign-partitions.sh --bootstrap-server "$BROKER" --reassignment-json-file undo.json --execute
+		kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --path-to-json-file undo.json`)
+	awaitTotals(`2 +[1-9]\d* +\S+`)
+	require.Equal(t, busy, in.partition(offsetsTopic).Leader)
 	return in
 }
 
