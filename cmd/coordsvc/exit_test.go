@@ -30,8 +30,9 @@ var exitCodes = map[string]map[string]int{
 	},
 	"outage":    {"brokers": 1, "lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
 	"crashed":   {"brokers": 1},
+	"damaged":   {"keys --timeout=2s": 1},
 	"no-quorum": {"explain billing-daily": 0, "explain --strict billing-daily": 1},
-	"empty":     {"keys": 1, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
+	"empty":     {"keys": 0, "keys -t transaction": 0, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
 	"gone": {
 		"lookup --timeout=500ms orders": 3, "explain --timeout=500ms orders": 3, "brokers": 3, "clusters": 3, "partitions --timeout=500ms": 3,
 		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s --stable-for=0s": 3,

@@ -34,11 +34,21 @@ func TestCommandsWarnOfTooFewBrokersToCreateTheOffsetsTopic(t *testing.T) {
 				s.serve(t)
 
 				outputs := []string{s.page(t, "lookup"), s.page(t, "keys"), s.page(t, "brokers")}
-				for command, exit := range map[string]int{"is-whole --strict": exitOK, "keys": exitFailed, "partitions": exitOK, "partitions -t group": exitOK} {
+				keysExit := exitOK
+				if tc.warns {
+					keysExit = exitFailed
+				}
+				for command, exit := range map[string]int{"is-whole --strict": exitOK, "keys": keysExit, "partitions": exitOK, "partitions -t group": exitOK} {
 					got := s.runViaService(t, splitArgs(command)...)
 					require.Equal(t, exit, got.code, got)
 					require.NotContains(t, got.out+got.err, "could not check")
 					outputs = append(outputs, got.out+got.err)
+				}
+
+				for _, run := range []func(*testing.T, ...string) outcome{s.run, s.runViaService} {
+					got := run(t, "keys", "-t", "transaction")
+					require.Equal(t, exitOK, got.code, got)
+					require.Equal(t, "Found no transactional id.\n", got.err)
 				}
 
 				for _, output := range outputs {

@@ -100,10 +100,6 @@ func violations(err error) []*errdetails.BadRequest_FieldViolation {
 
 func causeOf(err error) string { return detail[errdetails.ErrorInfo](err).GetMetadata()["cause"] }
 
-func topicMissing(err error) bool {
-	return detail[errdetails.ErrorInfo](err).GetReason() == "INTERNAL_TOPIC_MISSING"
-}
-
 // withHeadline turns an error about an invalid broker or partition in the request into a refusalError with the given
 // headline. It returns other errors unchanged.
 func withHeadline(err error, headline string) error {

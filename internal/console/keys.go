@@ -102,10 +102,6 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if causeOf(err) == "TOPIC_CANNOT_BE_CREATED" {
 		return &answer{Tone: warn, Headline: plainHeadline("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
 	}
-	if topicMissing(err) {
-		return &answer{Headline: plainHeadline("No " + plural + " yet"), Cause: "Kafka tries to create their internal topic when a client first needs it. " +
-			"If a client is already waiting, look up its id on the Overview page to find out why."}, nil
-	}
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {
 			if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {

@@ -1,17 +1,12 @@
 package inspect
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// ErrNoTopic means that the internal topic for a key type does not exist yet, so no broker coordinates such keys.
-var ErrNoTopic = errors.New("the cluster has no internal topic yet")
-
-// A CannotCreateError means that an internal topic is missing, and that Kafka is unable to create it. It is returned
-// instead of [ErrNoTopic].
+// A CannotCreateError means that an internal topic is missing, and that Kafka is unable to create it.
 type CannotCreateError struct{ Why *Explanation }
 
 func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.Why.Topic.Name }
