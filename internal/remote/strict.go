@@ -27,12 +27,7 @@ func (c *Client) checkStrictness(req, resp proto.Message, header http.Header) er
 
 // hasPassed reports whether resp says that it is safe to stop the brokers, or that the cluster is healthy.
 func hasPassed(resp proto.Message) bool {
-	switch resp := resp.(type) {
-	case *coordsvcv1.OkToStopResponse:
-		return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE
-	case *coordsvcv1.IsWholeResponse:
-		return resp.GetWhole()
-	default:
-		return false
-	}
+	stop, _ := resp.(*coordsvcv1.OkToStopResponse)
+	health, _ := resp.(*coordsvcv1.IsWholeResponse)
+	return stop.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE || health.GetWhole()
 }
