@@ -48,6 +48,9 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take. The stuck request may be the caller's own, or an earlier one.
 	ZooKeeper bool
+	// Backoff is true if the request needs ZooKeeper, and was held back because the response to an earlier one can no longer
+	// arrive. The pool then doesn't know whether ZooKeeper is up, so the field ZooKeeper is false.
+	Backoff bool
 	// Final is true if waiting and retrying won't help, because the pool will keep refusing the request. That happens only
 	// with [OneHandler] or [Config.OneHandler], after a slow request has lost its connection while it waited for ZooKeeper.
 	// That request's response will never arrive, and its broker thread may stay blocked. A retry could block a second
@@ -86,7 +89,6 @@ type lane struct {
 	lostAPI kafkawire.APIKey // the API of the request on that connection
 	pause   time.Duration    // the current backoff, set when a slow request loses its connection
 	retryAt time.Time        // when the pause ends
-	wasLate bool             // a lost request had waited long enough to blame ZooKeeper, see isLate
 }
 
 func newLane(overdueText string) *lane {
@@ -181,9 +183,9 @@ func (ln *lane) markOverdue(b *broker) {
 // nil. The earlier request may still be blocking a broker thread, and each new request could block another. The caller
 // holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
-	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
-	if ln.zooKeeper && !ln.wasLate {
-		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper (" + ln.lostAPI.String() + ")"
+	e := &OverdueError{Backoff: ln.zooKeeper, text: ln.overdueText + ", and its connection was lost"}
+	if ln.zooKeeper {
+		e.text = "coordsvc is holding back requests that need ZooKeeper, because a connection was lost during an earlier one (" + ln.lostAPI.String() + ")"
 	}
 	until := ln.retryAt
 	if oneHandler { // be extra careful: pause even if the lost request wasn't slow
@@ -276,7 +278,6 @@ func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0
 	ln.retryAt = time.Time{}
-	ln.wasLate = false
 	ln.marker.removeAll()
 	ln.marker = "" // another process may use the same path next
 }
@@ -292,7 +293,6 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	}
 	ln.lostAt = time.Now()
 	ln.lostAPI = api
-	ln.wasLate = ln.wasLate || ln.isLate()
 
 	// The connection broke before the response arrived. If the request was already slow, it may still be blocking a broker
 	// thread, so hold back new requests for a while. If it wasn't slow, the broker may simply have restarted.

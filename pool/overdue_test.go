@@ -184,10 +184,10 @@ func TestDescribeConfigsIsSentOnlyAFewTimesInADayLongZooKeeperOutage(t *testing.
 	t.Parallel()
 	inOutage(t, func(t *testing.T, o *outage) {
 		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
-			requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
+			requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper")
 			time.Sleep(10 * time.Minute)
 			o.dropConnections()
-			requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down")
+			requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper")
 		}
 		require.EqualValues(t, 7, o.held.Load())
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
@@ -198,10 +198,12 @@ func TestZooKeeperOutagePausesBackgroundConfigReads(t *testing.T) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")
 		o.dropConnections()
-		requireOverdue(t, o.describeConfigs(t.Context(), 1), "coordsvc tries again after 2000-01-01 00:00:33 UTC")
+		held := requireOverdue(t, o.describeConfigs(t.Context(), 1), "coordsvc tries again after 2000-01-01 00:00:33 UTC")
+		require.True(t, held.Backoff)
+		require.False(t, held.ZooKeeper, "the pool wouldn't know if ZooKeeper were back")
 		o.end.Open()
 		time.Sleep(firstPause)
-		require.True(t, requireOverdue(t, o.describeConfigs(background, 1), "its connection was lost").Final)
+		require.True(t, requireOverdue(t, o.describeConfigs(background, 1), "a connection was lost").Final)
 		require.EqualValues(t, 1, o.held.Load())
 
 		require.NoError(t, o.describeConfigs(t.Context(), 1))
@@ -230,7 +232,7 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 				// The request that got stuck above might still be blocking a broker thread. So the pool must keep refusing
 				// requests that could block a second thread (see [OneHandler]). Only a response that contains configs proves that
 				// ZooKeeper is back, and the response above had none.
-				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
+				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "a connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))
 				require.False(t, o.WaitsForZooKeeper(), "broker 3 has returned configs")
@@ -244,7 +246,7 @@ func TestPoolCanBeConfiguredNotToRetryDescribeConfigsWhileZooKeeperIsDown(t *tes
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()
 		time.Sleep(time.Hour)
-		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "its connection was lost").Final)
+		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "a connection was lost").Final)
 		require.EqualValues(t, 1, o.held.Load())
 	}, func(cfg *Config) { cfg.OneHandler = true })
 }

@@ -57,9 +57,9 @@ func (l *Lease) placeMarker(ctx context.Context) (marker, error) {
 		case ctx.Err() != nil && age < slowAfter:
 			return "", canceledWait(ctx.Err())
 		case ctx.Err() != nil || age.Abs() >= markerWait:
-			text := fmt.Sprintf("ZooKeeper is probably down: an earlier command got no response to a request that needs it; "+
-				"coordsvc tries again after %s UTC, or at once if you delete %s when ZooKeeper is back", sent.Add(pause).UTC().Format(time.DateTime), dir)
-			return "", &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: true, text: text}}
+			text := fmt.Sprintf("coordsvc is holding back requests that need ZooKeeper, because an earlier command got no response to one; "+
+				"it tries again after %s UTC, or at once if you delete %s when ZooKeeper is back", sent.Add(pause).UTC().Format(time.DateTime), dir)
+			return "", &Error{Kind: Timeout, Err: &OverdueError{Backoff: true, text: text}}
 		}
 		<-time.After(markerPoll)
 	}

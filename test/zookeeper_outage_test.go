@@ -85,7 +85,7 @@ func surviveOutage(t *testing.T, o operator) {
 	loop.Stderr = &progress
 	require.NoError(t, loop.Start())
 	t.Cleanup(func() { loop.Process.Kill() })
-	askEverything(t, service)
+	askEverything(t, service, zooKeeperDown)
 	o.await(func() bool { return heldHandlers() > 1 })
 	awaitReads()
 	assert.Equal(t, 2, heldHandlers(), "the waiting command must block one more thread, and the REST calls none")
@@ -94,7 +94,7 @@ func surviveOutage(t *testing.T, o operator) {
 		proxy.Cut()
 	}
 	awaitReads()
-	askEverything(t, service)
+	askEverything(t, service, "ZooKeeper") // until its backoff ends, the service can only say that it hasn't asked
 	assert.LessOrEqual(t, heldHandlers(), 3, "the service may block one more thread once its backoff after the lost connections ends")
 
 	require.NoError(t, o.cluster.ResumeZooKeeper())
@@ -105,18 +105,19 @@ func surviveOutage(t *testing.T, o operator) {
 	stopWriting()
 }
 
-// askEverything makes 50 calls to each of the REST paths below while ZooKeeper is down, and checks the responses.
-func askEverything(t *testing.T, service *process) {
+// askEverything makes 50 calls to each of the REST paths below while ZooKeeper is down, and checks that the responses
+// name the given cause.
+func askEverything(t *testing.T, service *process, cause string) {
 	var calls sync.WaitGroup
 	for path, want := range map[string]string{
 		"brokers:okToStop?nodeIds=2&": `"ZOOKEEPER_SILENT"`,
 		"cluster:isWhole?":            `"ZOOKEEPER_SILENT"`,
-		"partitions?":                 zooKeeperDown,
+		"partitions?":                 cause,
 		"keys?":                       `"billing"`, // needs no topic configs
-		"coordinators/GROUP/billing?explain=true&":  zooKeeperDown,
+		"coordinators/GROUP/billing?explain=true&":  cause,
 		"coordinators/GROUP/billing?":               `"nodeId"`,
 		"coordinators/GROUP/billing?readOnly=true&": `"nodeId"`,
-		"coordinators?keyType=TRANSACTION&keys=a&":  zooKeeperDown, // __transaction_state doesn't exist
+		"coordinators?keyType=TRANSACTION&keys=a&":  cause, // __transaction_state doesn't exist
 	} {
 		ask := func() {
 			const timeout = 5 * time.Second

@@ -46,7 +46,7 @@ func TestHealthCommandDoesNotRetryDescribeConfigsIfZooKeeperSeemsDown(t *testing
 
 		got := n.coordsvc(t, "is-whole", "--wait=20s", "--stable-for=0s", "--kafka-brokers="+stub.Addr())
 		require.Equal(t, exitFailed, got.code, got)
-		require.Contains(t, got.out, "ZooKeeper is probably down")
+		require.Contains(t, got.out, "could not check whether ZooKeeper is up")
 		require.Contains(t, got.out, "Then run this command again.")
 		require.Contains(t, got.err, "probably blocking one of a broker's few request threads")
 		require.EqualValues(t, 1, held.Load())

@@ -339,16 +339,17 @@ func (view *View) noteConfigsFailure(err error) error {
 
 	view.configsFailure = cause
 	if view.configsFailure.ZooKeeper {
-		view.markZooKeeperDown(view.configsFailure)
+		view.noteZooKeeper(view.configsFailure)
 	}
 	return nil
 }
 
-// markZooKeeperDown records that ZooKeeper is down, which means that leaders and ISRs can't change.
-func (view *View) markZooKeeperDown(cause Cause) {
+// noteZooKeeper records that ZooKeeper is down, which means that leaders and ISRs can't change. During a backoff, it
+// records only that ZooKeeper could not be checked.
+func (view *View) noteZooKeeper(cause Cause) {
 	view.ZooKeeper = cause
-	view.Evidence.Frozen = true
-	view.Evidence.ZooKeeperDown = true
+	view.Evidence.ZooKeeperInDoubt = true
+	view.Evidence.Frozen = view.Evidence.Frozen || !cause.Backoff
 }
 
 // topics returns pointers to the elements of view.Topics.

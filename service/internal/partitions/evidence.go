@@ -17,8 +17,8 @@ type Evidence struct {
 	Voters Nodes
 	// Frozen reports that the controller quorum or ZooKeeper is down, so that no leader and no ISR can change.
 	Frozen bool
-	// ZooKeeperDown reports that ZooKeeper is down. The field Frozen is then true as well.
-	ZooKeeperDown bool
+	// ZooKeeperInDoubt reports that ZooKeeper is down if Frozen is set too, and otherwise that coordsvc is backing off.
+	ZooKeeperInDoubt bool
 
 	mu      sync.Mutex
 	brokers map[int32]Broker

@@ -59,7 +59,7 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 		return NotServed
 	case len(p.InSync) < p.Required(minInSync), p.Blocking(e) != nil:
 		return CannotCommit
-	case leaderNotSeen, e.Frozen, p.SilentFollowers(e) != nil, mayHaveTooFew:
+	case leaderNotSeen, e.MayBeFrozen(), p.SilentFollowers(e) != nil, mayHaveTooFew:
 		return NotChecked
 	default:
 		return Healthy

@@ -85,15 +85,17 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 }
 
 // Advice returns the steps that end the outage, in the order in which to take them. It returns "" if there is no outage:
-// o.Down and o.Silent are empty, and neither the controller quorum nor ZooKeeper is down. All commands use this text, so
+// o.Down and o.Silent are empty, and [Evidence.MayBeFrozen] is false. All commands use this text, so
 // that their advice agrees.
 //
 // Restoring the quorum or ZooKeeper comes first, because a broker can't start without it. Restarting an unresponsive
 // broker comes last: it may still be doing some work, which the cluster may depend on while other nodes are down.
 func (o Outage) Advice() string {
 	switch {
-	case o.evidence.ZooKeeperDown:
+	case o.evidence.ZooKeeperInDoubt && o.evidence.Frozen:
 		return sequence("Check ZooKeeper, and don't stop any broker until it is back.", "Then", o.repairs(NodesOf(o.Down, o.Silent)))
+	case o.evidence.ZooKeeperInDoubt:
+		return sequence("Check that ZooKeeper is up before you stop any broker.", "Then", o.repairs(NodesOf(o.Down, o.Silent)))
 	case o.evidence.Frozen:
 		return o.adviceWithoutQuorum()
 	case o.Silent == nil:
@@ -111,7 +113,7 @@ func (o Outage) Advice() string {
 
 // CoversAll reports whether [Outage.Advice] already mentions the stopped controllers, and the brokers that are cut off
 // from the controllers. If so, callers need not mention them again.
-func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
+func (o Outage) CoversAll() bool { return !o.evidence.MayBeFrozen() && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. No broker can start without the
 // quorum, so the first step is to start the controllers. In combined mode, one process is both a broker and a controller.
@@ -184,10 +186,13 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
+// MayBeFrozen reports whether e.Frozen is set, or might be if coordsvc had checked ZooKeeper.
+func (e *Evidence) MayBeFrozen() bool { return e.Frozen || e.ZooKeeperInDoubt }
+
 // FrozenClause returns a clause that names what is down, either ZooKeeper or the controller quorum. Use it only if
 // e.Frozen is set.
 func (e *Evidence) FrozenClause() string {
-	if e.ZooKeeperDown {
+	if e.ZooKeeperInDoubt {
 		return "ZooKeeper is probably down"
 	}
 	return "the controller quorum is not responding"

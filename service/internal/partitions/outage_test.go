@@ -6,6 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func TestAdviceDuringAZooKeeperBackoffPutsZooKeeperBeforeAnyRestart(t *testing.T) {
+	e := &Evidence{ZooKeeperInDoubt: true, brokers: map[int32]Broker{2: {State: BrokerSilent, Remedy: CheckProcess}}}
+	require.Regexp(t, `^Check that ZooKeeper is up before you stop any broker\. Then .*broker 2`, e.Outage(nil).Advice())
+}
+
 func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
 	const (
 		controllersFirst = "Check that a majority of the controllers are running, and start those that are down, because no broker can start without them. "
@@ -56,7 +61,7 @@ func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := &Evidence{Voters: c.voters, Behind: c.behind, Frozen: c.frozen, ZooKeeperDown: c.zooKeeper, brokers: c.brokers}
+			e := &Evidence{Voters: c.voters, Behind: c.behind, Frozen: c.frozen, ZooKeeperInDoubt: c.zooKeeper, brokers: c.brokers}
 			require.Equal(t, c.want, e.Outage(c.ignored).Advice())
 		})
 	}

@@ -32,7 +32,7 @@ func (e *Evidence) AllUp(nodes []int32) bool {
 // Kafka's eligible leader replicas (ELR) are all on brokers that a reassignment has removed from the partition.
 func (p *Partition) MayNeedUncleanElection(e *Evidence) bool {
 	hasNoCandidate := p.Leader == kafkawire.NoNode && !p.Hidden && len(p.InSync) == 0
-	return hasNoCandidate && len(p.Offline) == 0 && !e.Frozen && e.AllUp(p.Replicas) && e.HearsAll(p.Replicas)
+	return hasNoCandidate && len(p.Offline) == 0 && !e.MayBeFrozen() && e.AllUp(p.Replicas) && e.HearsAll(p.Replicas)
 }
 
 // SeveralBrokers reports whether a cluster has more than one broker. Besides the running brokers, it counts stopped
@@ -67,7 +67,7 @@ func (l Loss) Condition() string {
 // lost" (see [Loss.Condition]). If the controller quorum or ZooKeeper is down, the advice is to restore it first, because
 // no repair works without a controller.
 func (l Loss) Repair(e *Evidence) string {
-	if e.ZooKeeperDown {
+	if e.ZooKeeperInDoubt && e.Frozen {
 		return "Restore ZooKeeper first, because no repair works without it. See " + quorumPage + "."
 	}
 	if e.Frozen {

@@ -17,7 +17,7 @@ func TestAdviceForALostBrokerOrDiskLinksToTheRightRepairGuide(t *testing.T) {
 		"a broker":                 {broker, &Evidence{}, `^Read .*#replace-a-permanently-lost-broker before you start a replacement\.$`},
 		"a disk":                   {disk, &Evidence{}, `^Try to recover its data .*#if-the-disk-is-dead before you replace the disk`},
 		"a broker and no quorum":   {broker, &Evidence{Frozen: true}, `^Restore the controller quorum first.*#restore-the-quorum-first\.$`},
-		"a disk without ZooKeeper": {disk, &Evidence{Frozen: true, ZooKeeperDown: true}, `^Restore ZooKeeper first.*#restore-the-quorum-first\.$`},
+		"a disk without ZooKeeper": {disk, &Evidence{Frozen: true, ZooKeeperInDoubt: true}, `^Restore ZooKeeper first.*#restore-the-quorum-first\.$`},
 	} {
 		t.Run(name, func(t *testing.T) { require.Regexp(t, c.want, c.loss.Repair(c.evidence)) })
 	}

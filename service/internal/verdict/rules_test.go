@@ -197,15 +197,17 @@ func TestVerdictIsUnknownOnlyIfItDependsOnTheBrokerThatDidNotRespond(t *testing.
 func TestVerdictIsUnknownWithoutAControllerConfigsOrASingleCluster(t *testing.T) {
 	noController := func(c *cluster) { c.Gaps = []inspect.Gap{{Kind: inspect.GapNextLeaders}} }
 	heldBack := func(c *cluster) {
-		overdue := inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true}
+		overdue := inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true, ZooKeeper: true, Backoff: true}
+		c.ZooKeeper = overdue
+		c.Evidence.ZooKeeperInDoubt = true
 		c.Gaps = []inspect.Gap{{Kind: inspect.GapMinInSync, Topic: &c.Topics[0], Cause: overdue}}
 	}
 
 	checkRules(t, map[string]ruleCase{
 		"is-whole, no controller":              {isWhole(noController), Unknown, "NO_CONTROLLER", true},
 		"is-whole, two clusters":               {isWhole(twoClusters), Unknown, "MIXED_CLUSTERS", false},
-		"is-whole, a config request hangs":     {isWhole(heldBack), Unknown, "MIN_IN_SYNC_NOT_SEEN", true},
-		"a request hangs for an ignored topic": {judge(broker2, onZooKeeper, heldBack, ignoreTopics("__*")), Unknown, "MIN_IN_SYNC_NOT_SEEN", true},
+		"is-whole, a config request hangs":     {isWhole(heldBack), Unknown, "ZOOKEEPER_SILENT", true},
+		"a request hangs for an ignored topic": {judge(broker2, onZooKeeper, heldBack, ignoreTopics("__*")), Unknown, "ZOOKEEPER_SILENT", true},
 		"configs are denied, strict":           {judge(broker2, topic("a", "123", "123", 0), strict), Unknown, "TOPICS_NOT_SEEN", false},
 	})
 }
