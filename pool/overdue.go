@@ -124,7 +124,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	err := ln.refusal(oneHandler)
 	ln.mu.Unlock()
 	var placed marker
-	if err == nil && ln.zooKeeper && l.cluster.cfg.PauseDir != "" {
+	if err == nil && ln.zooKeeper && l.cluster.cfg.PauseDir != nil {
 		placed, err = l.placeMarker(ctx)
 	}
 	if err != nil {

@@ -38,7 +38,7 @@ const (
 // request in flight, and returns an [OverdueError] during the pause after an unanswered request.
 func (l *Lease) placeMarker(ctx context.Context) (marker, error) {
 	dir, err := l.markerDir(ctx)
-	if err != nil {
+	if err != nil || dir == "" {
 		return "", err
 	}
 
@@ -78,9 +78,14 @@ func (c *Cluster) AwaitZooKeeper() {
 	}
 }
 
-// markerDir returns the directory for the markers of l's cluster. It goes by the cluster id if Kafka has one, because
-// commands may use different bootstrap addresses.
+// markerDir returns the directory for the markers of l's cluster, or "" if there is no place for it. It goes by the cluster
+// id if Kafka has one, because commands may use different bootstrap addresses.
 func (l *Lease) markerDir(ctx context.Context) (string, error) {
+	parent := l.cluster.cfg.PauseDir()
+	if parent == "" {
+		return "", nil
+	}
+
 	var resp kafkawire.MetadataResponse
 	if id := l.cluster.id.id.Load(); id != nil {
 		resp.ClusterID = *id
@@ -90,7 +95,7 @@ func (l *Lease) markerDir(ctx context.Context) (string, error) {
 		}
 	}
 	hash := sha256.Sum256([]byte(cmp.Or(resp.ClusterID, fmt.Sprint(l.cluster.cfg.Bootstrap))))
-	return filepath.Join(l.cluster.cfg.PauseDir, fmt.Sprintf("zookeeper-%.8x", hash)), nil
+	return filepath.Join(parent, fmt.Sprintf("zookeeper-%.8x", hash)), nil
 }
 
 // readMarkers returns the first unused marker in dir, the time of the last unanswered request, and the pause that follows it.

@@ -44,7 +44,11 @@ type commandLine struct {
 func (c commandLine) run(t *testing.T) outcome {
 	t.Helper()
 	var out, stderr bytes.Buffer
-	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env, c.network.Network)
+	env := c.env
+	if !slices.ContainsFunc(env, func(variable string) bool { return strings.HasPrefix(variable, "TMPDIR=") }) {
+		env = append(slices.Clip(env), "TMPDIR="+os.DevNull) // or the tests would share a ZooKeeper backoff in /tmp
+	}
+	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, env, c.network.Network)
 	return outcome{code, out.String(), stderr.String()}
 }
 

@@ -24,6 +24,7 @@ type zooKeeperBroker struct {
 
 	stub    *kafkatest.Stub
 	cache   string
+	tmp     string
 	topic   string // the only topic
 	down    atomic.Bool
 	blocked atomic.Int32 // how many threads have been blocked
@@ -32,7 +33,7 @@ type zooKeeperBroker struct {
 func withZooKeeperDown(t *testing.T, test func(*testing.T, *zooKeeperBroker)) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
-		b := &zooKeeperBroker{network: n, stub: n.stub(t, kafkatest.StubConfig{Release: "2.7.2"}), cache: t.TempDir(), topic: "__consumer_offsets"}
+		b := &zooKeeperBroker{network: n, stub: n.stub(t, kafkatest.StubConfig{Release: "2.7.2"}), cache: t.TempDir(), tmp: t.TempDir(), topic: "__consumer_offsets"}
 		b.down.Store(true)
 		const leaderAndIsr = 4 // only a broker that uses ZooKeeper offers this API
 		b.stub.SetAPI(leaderAndIsr, kafkawire.VersionRange{Max: 4})
@@ -74,7 +75,7 @@ func (b *zooKeeperBroker) block(r *kafkatest.Request) {
 }
 
 func (b *zooKeeperBroker) environ() []string {
-	return []string{"XDG_CACHE_HOME=" + b.cache, "COORDSVC_KAFKA_BROKERS=" + b.stub.Addr()}
+	return []string{"XDG_CACHE_HOME=" + b.cache, "TMPDIR=" + b.tmp, "COORDSVC_KAFKA_BROKERS=" + b.stub.Addr()}
 }
 
 func (b *zooKeeperBroker) run(t *testing.T, command string) outcome {
@@ -228,9 +229,53 @@ func TestLostLookupNeitherBeginsNorEndsAPauseIfItsTopicExists(t *testing.T) {
 	}
 }
 
-func TestCommandsWorkWithoutAWritableCache(t *testing.T) {
+func TestCommandsWithoutAWritableCacheShareTheBackoff(t *testing.T) {
+	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
+		b.cache = ""
+		require.Contains(t, b.run(t, "is-whole").out, "ZooKeeper is probably down")
+		for _, b.cache = range []string{"", testenv.File(t, "file", "not a directory")} {
+			require.Contains(t, b.run(t, "is-whole").out, "if you delete "+b.tmp)
+		}
+		require.EqualValues(t, 1, b.blocked.Load())
+
+		b.down.Store(false)
+		time.Sleep(30 * time.Second)
+		got := b.run(t, "is-whole")
+		require.Equal(t, exitOK, got.code, got)
+	})
+}
+
+func TestCommandsDoNotClaimAnOutageDuringTheBackoff(t *testing.T) {
+	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
+		require.Contains(t, b.run(t, "is-whole").out, "is not healthy, because ZooKeeper is probably down")
+		b.down.Store(false)
+
+		for _, command := range []string{"is-whole", "is-whole --no-strict --ignore-quorum", "is-whole --ignore-topic=*"} {
+			got := b.run(t, command)
+			require.Equal(t, exitFailed, got.code, got)
+			require.Contains(t, got.out, "cannot tell whether cluster stub is healthy")
+			require.Contains(t, got.out, "Check that ZooKeeper is up")
+		}
+		require.NotContains(t, b.run(t, "is-whole -o json").out, `"known":true`)
+		for _, command := range []string{"is-whole", "partitions", "explain shop", "lookup -t transaction billing"} {
+			got := b.run(t, command+" -o json")
+			require.Contains(t, got.out, "holding back requests that need ZooKeeper", command)
+			require.NotRegexp(t, `probably down|can't shrink`, got.out+got.err, command)
+		}
+	})
+}
+
+func TestCommandsThatDoNotNeedZooKeeperCreateNoDirectory(t *testing.T) {
+	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
+		require.Equal(t, exitOK, b.run(t, "keys").code)
+		require.NoDirExists(t, filepath.Join(b.cache, "coordsvc"))
+	})
+}
+
+func TestCommandsWorkWithoutAnyWritableDirectory(t *testing.T) {
 	withZooKeeperDown(t, func(t *testing.T, b *zooKeeperBroker) {
 		b.cache = testenv.File(t, "file", "not a directory")
+		b.tmp = b.cache
 		require.Contains(t, b.run(t, "is-whole").out, "ZooKeeper is probably down")
 
 		b.down.Store(false)
