@@ -52,7 +52,9 @@ func TestTotalsAgreeWithTheListsOfKeysInEveryFormat(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "prod-eu")
 		s.serve(t)
-		names := func(command string) int { return strings.Count(s.run(t, splitArgs(command+" -b 2 -o name")...).out, "\n") }
+		names := func(command string) int {
+			return strings.Count(s.run(t, splitArgs(command+" -b 2 -o name")...).out, "\n")
+		}
 		var fromCommand, fromREST coordsvcv1.ListPartitionsResponse
 		unmarshal(t, s.run(t, "partitions", "-b", "2", "-o", "json").out, &fromCommand)
 		require.Empty(t, s.callREST(t, "/v1/partitions?nodeIds=2", &fromREST))
