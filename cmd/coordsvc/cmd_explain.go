@@ -63,7 +63,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 		return err
 	}
 	if c.Output != "json" && slices.ContainsFunc(resp.GetResults(), lacksDetails) {
-		fmt.Fprintln(inv.err, "could not check whether the groups read all of their topics: explain at most 20 groups in one call")
+		fmt.Fprintln(inv.err, "coordsvc could not check whether the groups read all of their topics: explain at most 20 groups in one call.")
 	}
 
 	for _, result := range resp.GetResults() {

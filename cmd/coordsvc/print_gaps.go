@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // printGaps prints the facts that coordsvc could not check, and then the commands that grant the missing permissions.
@@ -44,14 +45,15 @@ func printByCause(w io.Writer, gaps []*coordsvcv1.Gap) {
 	for _, cause := range causes {
 		const maxInLine = 2
 		if len(facts[cause]) <= maxInLine {
-			printf(w, "could not check %s: %s\n", strings.Join(facts[cause], ", or "), cause)
+			printf(w, "coordsvc could not check %s: %s.\n", strings.Join(facts[cause], ", or "), cause)
 			continue
 		}
 
-		printf(w, "could not check the following: %s\n", cause)
+		printf(w, "coordsvc could not check the following:\n")
 		for _, fact := range facts[cause] {
 			printf(w, "  - %s\n", fact)
 		}
+		printf(w, "%s.\n", english.Capitalized(cause))
 	}
 }
 
@@ -75,16 +77,10 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	}
 
 	others, rest := splitByACL(others)
-	for n, gap := range others {
-		hasSameCause := func(other *coordsvcv1.Gap) bool { return other.GetCause() == gap.GetCause() }
-		if slices.ContainsFunc(said, hasSameCause) {
-			others[n] = &coordsvcv1.Gap{Fact: gap.GetFact(), Cause: "that also needs the permission above"}
-		}
-	}
 	printByCause(w, others)
 
 	if slices.ContainsFunc(said, mayLockOut) && !slices.ContainsFunc(others, mayLockOut) {
-		printWarning(w, "don't grant this if the brokers have allow.everyone.if.no.acl.found=true, because an ACL for * would then lock out other clients")
+		printWarning(w, "don't grant an ACL for * if the brokers have allow.everyone.if.no.acl.found=true, because it would then lock out other clients")
 	}
 	printGrants(w, a.GetGaps(), once{})
 

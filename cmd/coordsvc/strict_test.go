@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"html"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -99,6 +100,22 @@ func TestStrictChecksPassOnlyIfTheServiceSaysThatItIsStrict(t *testing.T) {
 					}
 				}
 			}
+		}
+	})
+}
+
+func TestTerminalAndConsoleNameAllPermissionsAtOnce(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "hidden")
+		s.serve(t, "--admin-key-partitions-interval=0s")
+
+		for _, output := range []string{s.run(t, "ok-to-stop", "2").err, s.run(t, "is-whole").err, s.page(t, "ok-to-stop?nodeIds=2"), s.page(t, "")} {
+			output = html.UnescapeString(output)
+			for _, grant := range []string{"--topic __consumer_offsets", "DescribeConfigs --topic '*'", "--group '*'", "--transactional-id '*'"} {
+				require.Contains(t, output, grant)
+			}
+			require.Contains(t, output, "allow.everyone.if.no.acl.found")
 		}
 	})
 }

@@ -66,13 +66,10 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 		if len(remedies) > 1 || len(facts) > maxNamedFacts { // otherwise the collapsed line already names all facts
 			n.Lead = sentence(strings.Join(factsOf(same), "; ") + ":")
 		}
-		if remedy == grantTopics {
-			n.Command = p.grantOnTopics(same)
-			if slices.ContainsFunc(same, needsWildcard) {
-				// The gap's cause warns that a wildcard ACL can lock out other clients. n.Text shows grantTopics instead of
-				// that cause, so add the warning here.
-				n.Text += " " + lockoutWarning
-			}
+		if remedy == grantTopics && slices.ContainsFunc(same, needsWildcard) {
+			// The gap's cause warns that a wildcard ACL can lock out other clients. n.Text shows grantTopics instead of that
+			// cause, so add the warning here.
+			n.Text += " " + lockoutWarning
 		}
 		if n.Command != "" {
 			u.Tone = locked
@@ -105,8 +102,8 @@ func commandsOf(gaps []*coordsvcv1.Gap) string {
 	return strings.Join(commands, "\n")
 }
 
-// grantTopics is the advice for missing topic ACLs. It names both permissions, because OkToStop and IsWhole need both.
-const grantTopics = "grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each topic, even if it does not exist yet"
+// grantTopics is the advice for missing topic ACLs, which share one command.
+const grantTopics = "grant coordsvc the permissions below on each topic, even if it does not exist yet"
 
 func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	for _, gap := range gaps {
@@ -117,21 +114,6 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 		facts = appendNew(facts, fact)
 	}
 	return facts
-}
-
-// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on the topics that the gaps
-// name in their MissingAcl fields. A gap is a fact that coordsvc could not check.
-func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
-	args := []string{"--operation", "DescribeConfigs"}
-	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too
-		gaps = gaps[n : n+1]
-	}
-	for _, gap := range gaps {
-		if topic := gap.GetMissingAcl().GetResourceName(); !slices.Contains(args, topic) {
-			args = append(args, "--topic", topic)
-		}
-	}
-	return p.grant("Describe", args...)
 }
 
 func appendNew(list []string, text string) []string {

@@ -59,7 +59,7 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 // mention is useful only if the operator can fix the cause, by trying again or by granting an ACL. Other causes are
 // permanent, and would clutter the message of every verdict.
 func hasFixableCause(gap inspect.Gap) bool {
-	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
+	return gap.Cause.Failed || lacksACL(gap)
 }
 
 // resizeDoubts returns a [doubt] for each internal topic that coordsvc could not check for added partitions, if the cause

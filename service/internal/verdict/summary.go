@@ -66,7 +66,9 @@ func (r *Report) Summary() Summary {
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
 	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
 	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
-		s.addEffects(reason.effects, append(said, lead.cause)...)
+		if !r.isShownAsDenial(reason) {
+			s.addEffects(reason.effects, append(said, lead.cause)...)
+		}
 	}
 	if r.down != nil && lead.toStart == nil {
 		s.addEffects([]string{down}, said...)

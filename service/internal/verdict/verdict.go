@@ -26,6 +26,7 @@
 //	health.go      the rules for failed disks, partitions that are not served, and brokers that are cut off
 //	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not check, and which of them make the verdict unknown
+//	permissions.go the ACLs that a check will need, besides those that Kafka has denied
 //	options.go     the Judge, and options such as --strict and --ignore-topic
 //	ignore.go      when an --ignore flag helps, and when it doesn't apply
 //	patterns.go    the patterns of ignored topics
@@ -203,6 +204,7 @@ func (s *Stop) report(rules []rule) *Report {
 	}
 
 	r.Gaps = s.gaps(r.Reasons)
+	r.Gaps = append(r.Gaps, s.untestedACLs(r.Gaps)...)
 	r.markGapsInSummary()
 	r.Warnings = s.warnings(r.Verdict)
 	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
