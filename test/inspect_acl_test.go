@@ -99,7 +99,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	admin.allow(kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLOperationDescribe)
 	user.await(func() bool { resp = user.okToStop(2); return counted(resp) > 0 })
 	require.EqualValues(t, 3, counted(resp))
-	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetAdvice(), "add --ignore-partition-count")
+	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetAdvice(), "add an exception for the partition count")
 	for _, what := range resp.GetNotSeen() {
 		require.Regexp(t, "transactional ids|the number of partitions|whether the leaders serve", what)
 	}

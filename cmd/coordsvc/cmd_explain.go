@@ -113,6 +113,11 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 		printf(w, "%s\n", e.GetAdvice())
 	}
 	printCommand(w, printed.first(e.GetCommand()))
+	for _, s := range e.GetSuggestions() {
+		if s.GetPhrase() == "" { // the advice doesn't mention it
+			printCommand(w, printed.first(wordsFor(s)))
+		}
+	}
 	if last := e.GetLastResort(); last != nil && printed.first(lastResortText(last)) != "" {
 		printf(w, "%s\n", lastResortText(last))
 	}

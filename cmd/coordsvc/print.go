@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 )
 
 func isTerminal(stream any) bool {
@@ -151,8 +152,11 @@ func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 }
 
 // printList prints a response in the format that -o selects. The first callback returns the lines for "-o name", and the
-// second prints the output for "-o table".
+// second prints the output for "-o table". For these two, it first turns the suggestions in resp's texts into flags.
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
+	if format != "json" {
+		suggestions.Reword(resp, wordsFor)
+	}
 	return inv.printBuffered(func(w io.Writer) error {
 		switch format {
 		case "json":

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,9 +11,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 )
-
-var offeredFlag = regexp.MustCompile(`--ignore-(quorum|partition-count|(broker|topic) [\w,-]+)`)
 
 // outageScenes names the simulated clusters (scenes) for which "coordsvc is-whole" must report an outage. In each of them,
 // a partition fails or the controller quorum is lost.
@@ -68,7 +66,13 @@ func (s *stage) verdict(t *testing.T, command string) gateAnswer {
 // requireSuggestedFlagsWork checks that following the advice in an answer helps. It reruns the command with each suggested
 // --ignore flag in turn, and requires the new answer to report fewer problems.
 func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer gateAnswer) {
-	for _, flag := range offeredFlag.FindAllString(answer.GetAdvice()+" "+answer.GetSummary().GetAction(), -1) {
+	for _, suggestion := range suggestions.Of(answer) {
+		isOffered := strings.Contains(answer.GetAdvice()+answer.GetSummary().GetAction(), suggestion.GetPhrase())
+		if !isOffered || !strings.HasPrefix(suggestion.GetField(), "ignore_") || suggestion.GetValues() == nil {
+			continue
+		}
+
+		flag := wordsFor(suggestion)
 		var remaining []string
 		for _, reason := range s.verdict(t, command+" "+flag).GetReasons() {
 			remaining = append(remaining, reason.GetName())
@@ -79,7 +83,7 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 			// The answer lists its problems as "reasons". If the advice for a reason suggested the flag, that reason must be
 			// gone from the new answer. With --ignore-broker, every reason that lists brokers must be gone too.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
-			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
+			if isForBrokers || strings.Contains(reason.GetAdvice(), suggestion.GetPhrase()) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)
 			}
 		}

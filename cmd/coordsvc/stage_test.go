@@ -75,6 +75,7 @@ func (s *stage) runViaService(t *testing.T, words ...string) outcome {
 func (s *stage) callREST(t *testing.T, path string, resp proto.Message) string {
 	t.Helper()
 	status, body := s.network.get(t, s.url+path)
+	require.NotRegexp(t, ourWords(), body, "a response names a flag or a command of ours")
 	if status == http.StatusOK {
 		unmarshal(t, body, resp)
 		return ""

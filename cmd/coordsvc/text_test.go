@@ -55,7 +55,7 @@ func TestTextStaysText(t *testing.T) {
 
 		for screen, queries := range consoleQueries {
 			for _, query := range queries {
-				c.repeat(60, func() { c.checkPage(pages, screen+"?"+query) })
+				c.repeat(80, func() { c.checkPage(pages, screen+"?"+query) })
 			}
 		}
 

@@ -32,3 +32,20 @@ func TestUnreachableAdvertisedAddressesAreReportedOnce(t *testing.T) {
 		require.Equal(t, 1, strings.Count(output, advice), output)
 	})
 }
+
+func TestEveryCommandThatFailsOnAnAdvertisedAddressPrintsTheAddressMap(t *testing.T) {
+	for _, brokers := range []int32{1, 3} {
+		simulate(t, func(t *testing.T, n network) {
+			s := n.startLayout(t, democluster.Layout{Brokers: brokers, Groups: democluster.Names(20), Alter: advertiseWrongPorts})
+			s.serve(t)
+
+			for _, command := range []string{"keys", "keys -t transaction", "partitions", "explain orders", "brokers", "clusters", "is-whole"} {
+				for _, run := range []func(*testing.T, ...string) outcome{s.run, s.runViaService} {
+					got := run(t, splitArgs(command)...)
+					require.Equal(t, 1, strings.Count(got.out+got.err, "kafka.address-map: --kafka-address-map 127.0.0.1:1="), "%s: %v", command, got)
+				}
+			}
+			require.Contains(t, s.run(t, "keys", "--kafka-discover-brokers=false").err, "--kafka-address-map 127.0.0.1:1=")
+		})
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // A tone names an icon and its color in the stylesheet.
@@ -42,7 +44,7 @@ type answer struct {
 	// Resend makes console.js submit the form that it has kept in the tab's history (resend.go).
 	Resend bool
 
-	// Suggestions link to the keys that the user may have meant, and are shown right below the cause.
+	// Suggestions link to the keys that the user may have meant, or to other questions, and are shown right below the cause.
 	Suggestions []link
 
 	Fix       *fix
@@ -64,8 +66,9 @@ type answer struct {
 	LinksLabel string
 	Links      []link
 
-	isEmptyForm bool           // the user has not asked anything yet
-	status      *status.Status // decides the HTTP status; nil means 200
+	summary     *coordsvcv1.Summary // of a verdict, or nil
+	isEmptyForm bool                // the user has not asked anything yet
+	status      *status.Status      // decides the HTTP status; nil means 200
 }
 
 // A headline is the main sentence of a page. It may contain a key or another untrusted name, which the template formats

@@ -140,7 +140,7 @@ var brokerOrders = map[string]struct {
 func (s *brokersScreen) read(p *page) error {
 	s.sort = strings.ToLower(cmp.Or(p.params.Get("sort"), "broker"))
 	if _, ok := brokerOrders[s.sort]; !ok {
-		return &refusalError{"There is no such column", "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
+		return &refusalError{headline: "There is no such column", advice: "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	p.unused = []string{"nodeIds"} // the page compares all brokers
 	err := p.fill(&s.req, "sort", "nodeIds")

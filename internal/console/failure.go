@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
@@ -39,7 +40,12 @@ var failureHeadlines = map[string]string{
 }
 
 // A refusalError reports a mistake in the user's input. It carries the headline and the advice for the error page.
-type refusalError struct{ headline, advice string }
+type refusalError struct {
+	headline, advice string
+	cause            error // the API's error, if the API has found the mistake
+}
+
+func (e *refusalError) Unwrap() error { return e.cause }
 
 func (e *refusalError) Error() string { return e.headline }
 
@@ -56,6 +62,8 @@ func (p *page) failure(err error) *answer {
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
 		Headline: plainHeadline(cmp.Or(failureHeadlines[cause], failureHeadlines[errorInfo.GetReason()], failureHeadlines[s.Code().String()], "The request failed")),
 	}
+
+	p.addSuggestions(a, suggestions.OfError(cmp.Or(errors.Unwrap(err), err)))
 
 	var refusal *refusalError
 	switch {
@@ -104,7 +112,7 @@ func causeOf(err error) string { return detail[errdetails.ErrorInfo](err).GetMet
 // headline. It returns other errors unchanged.
 func withHeadline(err error, headline string) error {
 	if list := violations(err); len(list) > 0 && (list[0].GetField() == "node_ids" || list[0].GetField() == "partitions") {
-		return &refusalError{headline, list[0].GetDescription()}
+		return &refusalError{headline: headline, advice: list[0].GetDescription(), cause: err}
 	}
 	return err
 }

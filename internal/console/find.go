@@ -175,7 +175,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	cause := s.Kind.causeFor(same[0], len(same))
 	section.Problem = &notice{
 		Tone: f.state.Tone, Lead: f.prefix + s.Kind.count(len(same)) + english.Form(len(same), f.singularSuffix, f.pluralSuffix) + ".",
-		Text: cause + " " + adviceFor(same[0]), Command: e.GetCommand(),
+		Text: cause + " " + e.GetAdvice(), Command: e.GetCommand(),
 	}
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key
 		section.Reason, section.Problem.Text = "", cause

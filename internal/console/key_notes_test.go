@@ -48,7 +48,7 @@ func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
 			lookupOf("a", "orders", rebalancing[0]):     {"1 of 3 groups has a problem, and 1 does not exist", "The group is rebalancing"},
 			lookupOf(rebalancing...):                    {"All 3 groups have a coordinator, but each has a problem", "Each group is rebalancing"},
 			"explain?key=" + rebalancing[0]:             {"The group is rebalancing"},
-			"explain?key=-x":                            {"run this command with the client's bootstrap address: coordsvc explain --kafka-brokers HOST:PORT -- -x"},
+			"explain?key=-x":                            {"repeat this check with the client's bootstrap address. coordsvc explain --kafka-brokers HOST:PORT -- -x"},
 			"explain?keyType=TRANSACTION&key=x":         {"coordsvc explain x --type transaction --kafka-brokers HOST:PORT"},
 			"explain?key=ledger-1":                      {"A transactional id has this name. Explain the transactional id"},
 			"explain?keyType=TRANSACTION&key=orders":    {"A group has this name. Explain the group"},
@@ -65,14 +65,16 @@ func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
 	})
 }
 
-func TestAdviceToWaitLongerNamesNoFlag(t *testing.T) {
-	const explanation = `"results":[{"key":"k","explanation":{"finding":"NOT_CHECKED","advice":"Try again with a longer --timeout."}}]`
-	const gaps = `"gaps":[{"fact":"the groups","cause":"it timed out; try again with a longer --timeout"}]`
-	for path, fields := range map[string]string{"explain?key=k": explanation, "lookup?keys=k": explanation, "keys": gaps} {
+func TestSuggestionsBecomeLinks(t *testing.T) {
+	const suggested = `"suggestions":[{"field":"timeout"},{"rpc":"IsWhole"},{"rpc":"ListPartitions","field":"node_ids","values":["2"]}]`
+	const explanation = `"results":[{"key":"k","explanation":{"finding":"NOT_CHECKED","advice":"Try again.",` + suggested + `}}]`
+	for path, fields := range map[string]string{"explain?key=k": explanation, "lookup?keys=k": explanation, "keys": suggested} {
 		api := scriptedAPI{json: `{"brokers":[{"nodeId":1}],` + fields + `}`}
-		page := record(console.New(api, console.Config{MaxKeys: 1, DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/"+path)
-		page.requireText(t, http.StatusOK, "again with a longer timeout.")
-		require.Empty(t, page.flagsInAdvice(), path)
+		cfg := console.Config{MaxKeys: 1, DefaultTimeout: time.Minute, MaxTimeout: time.Hour, Logger: slog.Default()}
+		page := record(console.New(api, cfg), "/console/"+path)
+
+		page.requireText(t, http.StatusOK, "Check the cluster's health", "Check with a timeout of 4 minutes")
+		require.Len(t, page.findAll(`href="([^"]*partitions\?nodeIds=2)">List the broker`), 1, path)
 	}
 }
 

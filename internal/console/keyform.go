@@ -57,8 +57,8 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	f.Count = len(f.Keys) + extra
 	if extra > 0 {
 		p.params[field] = given
-		return &refusalError{"Remove " + english.Count(extra, "line"),
-			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc explain or the API.", english.Count(limit, "key"))}
+		return &refusalError{headline: "Remove " + english.Count(extra, "line"),
+			advice: fmt.Sprintf("This page accepts at most %s. For more, use coordsvc explain or the API.", english.Count(limit, "key"))}
 	}
 
 	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys

@@ -61,7 +61,7 @@ func (s *keysScreen) read(p *page) error {
 	p.Summary = "All " + s.Kind.Noun + "s" + s.selection()
 	number, err := strconv.ParseInt(cmp.Or(p.params.Get("page"), "1"), 10, 32)
 	if err != nil || number < 1 {
-		return &refusalError{"There is no such page", "The page parameter must be a number, starting at 1."}
+		return &refusalError{headline: "There is no such page", advice: "The page parameter must be a number, starting at 1."}
 	}
 	s.page = int(number)
 	s.rows = min(int(cmp.Or(s.req.GetPageSize(), maxRows)), maxRows)
@@ -91,11 +91,11 @@ func (s *keysScreen) selection() (text string) {
 func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	plural := s.Kind.Noun + "s"
 	if s.Kind == shares {
-		return nil, &refusalError{"Kafka cannot list " + plural, "Choose groups or transactional ids."}
+		return nil, &refusalError{headline: "Kafka cannot list " + plural, advice: "Choose groups or transactional ids."}
 	}
 
 	if size := s.req.GetPageSize(); size < 0 || size > largestPage {
-		return nil, &refusalError{"coordsvc cannot list these " + plural, fmt.Sprintf("page_size: is %d; want 1 to %d.", size, largestPage)}
+		return nil, &refusalError{headline: "coordsvc cannot list these " + plural, advice: fmt.Sprintf("page_size: is %d; want 1 to %d.", size, largestPage)}
 	}
 
 	current, err := s.readPage(ctx, p, s.page)
@@ -105,7 +105,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {
 			if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {
-				return nil, &refusalError{"There is no broker " + decimal(node), hint}
+				return nil, &refusalError{headline: "There is no broker " + decimal(node), advice: hint}
 			}
 		}
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)

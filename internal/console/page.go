@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 )
 
 // A page holds the state of one HTTP request to the console. The templates use its exported fields and methods.
@@ -168,11 +169,13 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 		a.Checked, a.Millis = began.UTC(), max(1, int(time.Since(began).Milliseconds()))
 	}
 
-	tookLong := time.Since(began) > timeout/2
-	if (tookLong || a.Unchecked.advisesTimeout()) && !p.Long {
+	if tookLong := time.Since(began) > timeout/2; tookLong && !p.Long {
 		a.WaitLonger = p.waitLonger()
 	}
-	a.Exception = p.exceptionLink(a)
+	if a.Copies != nil {
+		p.addSuggestions(a, suggestions.Of(a.Copies.resp))
+	}
+	a.Exception = p.exceptionLink(a.summary.GetSuggestions())
 	return a
 }
 

@@ -23,12 +23,6 @@ const maxNamedFacts = 2
 // NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
-// advisesTimeout reports whether any of u.Reasons suggests a longer timeout. u may be nil.
-func (u *unchecked) advisesTimeout() bool {
-	advises := func(reason notice) bool { return strings.Contains(withoutFlags(reason.Text), "longer timeout") }
-	return u != nil && slices.ContainsFunc(u.Reasons, advises)
-}
-
 // unchecked builds the "Could not check" line, or returns nil if there is nothing to show. Each gap is a fact that
 // coordsvc could not check. Gaps with the same cause or the same remedy share one entry.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {

@@ -63,10 +63,10 @@ func (p *page) verdictQuery(req verdictRequest) url.Values {
 // was ignored, and the warnings.
 func (a *answer) addSummary(resp verdictResponse) {
 	summary := resp.GetSummary()
-	a.Headline.Before = withoutFlags(a.Headline.Before)
+	a.summary = summary
 	a.Effects = summary.GetEffects()
 	if len(resp.GetReasons()) > 0 {
-		a.Fix = adviceBox(summary.GetAction())
+		a.Fix = adviceBox(actionOf(summary))
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}

@@ -62,10 +62,9 @@ func adviceBox(advice string) *fix {
 // from a broker or a caller.
 var manualAddress = regexp.MustCompile(`https://github\.com/coordsvc/coordsvc/blob/main/docs/[a-z-]+\.md(#[\w-]+)?`)
 
-// prose rewords a message from the API for a page, and makes the manual's URLs in it clickable. It splits the message into
+// prose makes the manual's URLs in a message from the API clickable. It splits the message into
 // parts, and a part with an empty URL is plain text.
 func prose(message string) (parts []link) {
-	message = withoutFlags(message)
 	end := 0
 	for _, match := range manualAddress.FindAllStringIndex(message, -1) {
 		url := message[match[0]:match[1]]

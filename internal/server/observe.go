@@ -92,7 +92,7 @@ func adminPages(cfg Config) map[string]http.HandlerFunc {
 		pages["/configz"] = func(w http.ResponseWriter, r *http.Request) {
 			if !arrivedOnLoopback(r) || !hasLocalName(r) {
 				writeStatus(w, newStatus(codes.PermissionDenied, "PERMISSION_DENIED",
-					"/configz answers only at localhost or a loopback address such as 127.0.0.1; use a port-forward, or run coordsvc config on the service's machine"))
+					"/configz answers only at localhost or a loopback address such as 127.0.0.1; call it on the service's machine, or use a port-forward"))
 				return
 			}
 			writeJSON(w, http.StatusOK, cfg.Settings)

@@ -21,8 +21,8 @@ func TestIsWholeNeedsEveryTopicsConfigsOnlyBeforeKafka37(t *testing.T) {
 		req    *request
 		action string // empty if the cluster is healthy
 	}{
-		"a user topic":      {true, "orders", &request{}, `^Grant coordsvc DESCRIBE_CONFIGS .* --no-strict`},
-		"an internal topic": {true, "__consumer_offsets", &request{}, `^Grant coordsvc DESCRIBE_CONFIGS on each internal topic\. To proceed anyway, add --no-strict\.$`},
+		"a user topic":      {true, "orders", &request{}, `^Grant coordsvc DESCRIBE_CONFIGS .* strict to false`},
+		"an internal topic": {true, "__consumer_offsets", &request{}, `^Grant coordsvc DESCRIBE_CONFIGS on each internal topic\. To proceed anyway, set strict to false\.$`},
 		"an ignored topic":  {true, "orders", &request{IgnoreTopics: []string{"orders"}}, ""},
 		"not strict":        {true, "__consumer_offsets", &request{Strict: new(false)}, ""},
 		"a newer version":   {false, "orders", &request{}, ""},

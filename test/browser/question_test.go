@@ -49,7 +49,7 @@ func TestBrokersPageShowsAnExceptionAndItsLinksKeepIt(t *testing.T) {
 	require.Equal(t, "scratch", b.typed("ignoreTopics"))
 	b.follow(".options a", "NOT SAFE to stop broker 2")
 
-	require.Contains(t, b.text(".boxes"), "add an exception for topic scratch")
+	require.Contains(t, b.text(".boxes"), `add an exception for topic "scratch"`)
 	b.look("advice-topic")
 	b.follow(".exception a", "SAFE to stop broker 2")
 	b.do(fill("[name=ignoreTopics]", " "))

@@ -35,7 +35,7 @@ var remedyPatterns = map[remedy]*regexp.Regexp{
 	startControllers: regexp.MustCompile(`^Start controllers? `),
 	checkControllers: regexp.MustCompile(`^Check that a majority of the controllers`),
 	checkZooKeeper:   regexp.MustCompile(`^Check ZooKeeper`),
-	askLonger:        regexp.MustCompile(`^Try again with a longer --timeout`),
+	askLonger:        regexp.MustCompile(`^Try again with a longer (?:--)?timeout`),
 }
 
 var (

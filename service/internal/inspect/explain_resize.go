@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -81,9 +82,9 @@ func (signs resizeSigns) withdrawUnconfirmed(all []Explanation) {
 }
 
 func (e *Explanation) whyUnconfirmed() partitions.Broker {
-	const (
+	var (
 		mismatch = "the lookup did not return the leader of its partition"
-		caution  = " Don't restart any broker until coordsvc is-whole passes, because partitions may have been added to the internal topic."
+		caution  = " Don't restart any broker until " + suggest.HealthCheck.Phrase + " passes, because partitions may have been added to the internal topic."
 	)
 
 	why := partitions.Broker{State: partitions.BrokerNotChecked}
@@ -93,10 +94,10 @@ func (e *Explanation) whyUnconfirmed() partitions.Broker {
 		why.Advice = failed(err).Advice() + caution
 	case e.showsResize():
 		why.Cause = mismatch + ", and the call ran out of time before it could rule out a leader election"
-		why.Advice = "Try again with a longer --timeout." + caution
+		why.Advice = "Try again with " + suggest.Timeout.Phrase + "." + caution
 	default:
 		why.Cause = "the brokers disagree about the leader of its partition"
-		why.Advice = "Try again in a few seconds. If this persists, a broker has stale metadata, so run coordsvc is-whole and check the brokers' logs."
+		why.Advice = "Try again in a few seconds. If this persists, a broker has stale metadata, so run " + suggest.HealthCheck.Phrase + " and check the brokers' logs."
 	}
 	return why
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -79,7 +80,7 @@ func readingGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the group reads all of its topics", Cause: why}
 }
 
-var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
+var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; " + suggest.HealthCheck.Phrase + " checks the leaders of all topics"})
 
 // checkTopics looks for reasons why a stable group can't consume its topics: a missing topic, a leaderless partition, or a
 // classic group's unassigned partition. If it can't read the topics, it records why in [Explanation.ReadingNotSeen]. It

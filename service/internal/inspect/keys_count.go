@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -232,7 +233,7 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 // yields the text "groups of broker 2".
 func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
-		cause.Text += "; try again with a longer --timeout"
+		cause.Text += "; try again with " + suggest.Timeout.Phrase
 	}
 	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + qualifier, Cause: cause, Topic: t, Brokers: brokers}
 }

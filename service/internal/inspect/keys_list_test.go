@@ -64,5 +64,5 @@ func TestLongerTimeoutIsSuggestedOnlyIfListingGroupsTimedOut(t *testing.T) {
 	_, gaps := topic.Count([]Keys{{Node: 1, Incomplete: failed(syscall.ECONNREFUSED)}, {Node: 2, Incomplete: failed(context.DeadlineExceeded)}})
 	require.Len(t, gaps, 2)
 	require.NotContains(t, gaps[0].Cause.Text, "timeout")
-	require.Contains(t, gaps[1].Cause.Text, "try again with a longer --timeout")
+	require.Contains(t, gaps[1].Cause.Text, "try again with a longer timeout")
 }

@@ -37,15 +37,15 @@ var conditions = []condition{
 	{name: "behind a slow link, after one answer", replies: []Reply{ReplyOutOfTime}, listed: true, quorum: QuorumHears, answersOthers: true, state: BrokerNotChecked, says: "probably too short"},
 	{
 		name: "short of CPU", replies: []Reply{ReplyProbesLate}, listed: true, quorum: QuorumHears, answersOthers: true,
-		state: BrokerSilent, says: `Try again with a longer --timeout`, harmfulAdvice: unconditionalRestart,
+		state: BrokerSilent, says: `Try again with a longer timeout`, harmfulAdvice: unconditionalRestart,
 	},
 	{
 		name: "short of CPU for the rest of the call", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumHears, answersOthers: true,
-		state: BrokerNotChecked, says: `overloaded, or a proxy lost the response Try again with a longer --timeout.*is hung`, harmfulAdvice: unconditionalRestart,
+		state: BrokerNotChecked, says: `overloaded, or a proxy lost the response Try again with a longer timeout.*is hung`, harmfulAdvice: unconditionalRestart,
 	},
 	{
 		name: "too short of CPU to keep up with the quorum", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumCatchingUp, answersOthers: true,
-		state: BrokerSilent, says: `Try again with a longer --timeout`, harmfulAdvice: unconditionalRestart,
+		state: BrokerSilent, says: `Try again with a longer timeout`, harmfulAdvice: unconditionalRestart,
 	},
 	{name: "starting", replies: []Reply{ReplyUnreachable, ReplyUnanswered}, quorum: QuorumHears, state: BrokerDown, says: `running, but not serving.*Wait until.*listeners`, harmfulAdvice: unconditionalRestart},
 	{name: "starting, and reading the metadata log", replies: []Reply{ReplyUnreachable, ReplyUnanswered}, quorum: QuorumCatchingUp, state: BrokerDown, says: `Wait until`, harmfulAdvice: unconditionalRestart},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
 // A Remedy is what the operator should do about a broker that is down or not responding. Different failures can look the
@@ -47,8 +48,8 @@ var remedyTexts = []struct {
 		"Wait until %s has finished starting or shutting down, and watch its log. If it makes no progress, check its listeners too.",
 		"Wait until %s have finished starting or shutting down, and watch their logs. If they make no progress, check their listeners too."},
 	{TryLonger,
-		"Try again with a longer --timeout, because %s answers other requests and may only be overloaded. If that fails too, it is probably hung and needs a restart.",
-		"Try again with a longer --timeout, because %s answer other requests and may only be overloaded. If that fails too, they are probably hung and need a restart, one at a time."},
+		"Try again with " + suggest.Timeout.Phrase + ", because %s answers other requests and may only be overloaded. If that fails too, it is probably hung and needs a restart.",
+		"Try again with " + suggest.Timeout.Phrase + ", because %s answer other requests and may only be overloaded. If that fails too, they are probably hung and need a restart, one at a time."},
 	{CheckProcess,
 		"Check %s: start it if it has stopped, or restart it if it is hung.",
 		"Check %s: start them if they have stopped, or restart them one at a time if they are hung."},

@@ -3,6 +3,7 @@ package present
 import (
 	"fmt"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
@@ -36,9 +37,9 @@ func leaderlessProblem(d *inspect.Description) keyProblem {
 	}
 
 	return keyProblem{
-		text:    fmt.Sprintf("%s %s, which %s no working leader", effect, partitionsText(d.Leaderless), english.Form(d.Leaderless.Count, "has", "have")),
-		advice:  "Find out which brokers are failing, and bring them back. The consumers then go on by themselves, so restarting them will not help.",
-		command: "coordsvc is-whole",
+		text:      fmt.Sprintf("%s %s, which %s no working leader", effect, partitionsText(d.Leaderless), english.Form(d.Leaderless.Count, "has", "have")),
+		advice:    "Find out which brokers are failing, and bring them back. The consumers then go on by themselves, so restarting them will not help.",
+		questions: []*coordsvcv1.Suggestion{{Rpc: "IsWhole"}},
 	}
 }
 

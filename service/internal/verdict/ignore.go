@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -54,7 +55,7 @@ func (r *Report) goOnWithout(brokerText string) string {
 		state = "stay under-replicated, and some writes will keep failing"
 	}
 
-	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
+	return fmt.Sprintf("You can add %s to proceed without %s. Any affected partitions will then %s.", suggest.IgnoreBrokers(r.ignorable).Phrase, brokerText, state)
 }
 
 // awaitsLeader reports whether the is-whole command must wait for p to get a leader. That is the case if p has no leader,
@@ -85,14 +86,14 @@ func (s *Stop) abandoned() partitions.Nodes {
 func (s *Stop) ignoreWarnings() (list []string) {
 	switch {
 	case s.IgnoreQuorum && !s.skipsQuorum():
-		list = append(list, "--ignore-quorum doesn't apply while the quorum is down, because no broker could take over.")
+		list = append(list, "Ignoring the quorum doesn't apply while the quorum is down, because no broker could take over.")
 	case s.IgnoreQuorum && s.BreaksQuorum():
 		voters := english.Count(len(s.facts.Quorum.Voters), "voter")
 		list = append(list, fmt.Sprintf("Only %d of %s would be left, so Kafka could not elect any leader during the stop.", s.votersLeft(), voters))
 	}
 
 	if s.indispensable != nil {
-		list = append(list, "--ignore-broker doesn't cover a partition that has other replicas, but no leader without "+english.Brokers(s.indispensable)+".")
+		list = append(list, "Ignoring a broker doesn't cover a partition that has other replicas, but no leader without "+english.Brokers(s.indispensable)+".")
 	}
 	if count := s.leftOffline.partitions; count > 0 {
 		list = append(list, s.leftOffline.String()+english.Form(count, " is offline, because all its", " are offline, because all their")+" replicas are on ignored brokers.")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -40,7 +41,7 @@ func votersNotConfirmed(s *Stop) *Reason {
 
 	names := english.Nodes(nodes, nodes)
 	fact := "whether " + names + english.Form(len(nodes), " is", " are") + " still running"
-	r := notChecked(fact, "the check ended before the quorum leader reported a new fetch from "+names, "Try again with a longer --timeout.")
+	r := notChecked(fact, "the check ended before the quorum leader reported a new fetch from "+names, "Try again with "+suggest.Timeout.Phrase+".")
 	r.Brokers = nodes
 	return r
 }
@@ -104,9 +105,9 @@ func noMajority(s *Stop) *Reason {
 		return !slices.Contains(lagging, node) || !slices.Contains(s.IgnoreBrokers, node)
 	})
 
-	flag := ""
+	var exception *suggest.Suggestion
 	if s.maySkipQuorum() {
-		flag = "--ignore-quorum"
+		exception = &suggest.IgnoreQuorum
 	}
 
 	switch {
@@ -117,9 +118,9 @@ func noMajority(s *Stop) *Reason {
 	case len(usable) > majority:
 		return stopFewerVoters.reason(message)
 	case len(voters) == majority && len(left) < majority:
-		return choice{"the controller quorum can't lose any voter", s.addVoters(), flag}.reason(message)
+		return choice{"the controller quorum can't lose any voter", s.addVoters(), exception}.reason(message)
 	default:
-		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", flag}.reason(message)
+		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", exception}.reason(message)
 	}
 }
 
@@ -209,7 +210,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(s.unplacedVoters()) + " is in the rack that you named, taking that rack down would break the quorum"
-	return s.askForIDs(message, "a controller may be in this rack", "If you know which nodes are in the rack, pass their ids instead of --rack.")
+	return s.askForIDs(message, "a controller may be in this rack", "If you know which nodes are in the rack, pass their ids instead of the rack.")
 }
 
 // hostMayHaveVoter returns a reason if stopping a host could break the controller quorum.
@@ -256,7 +257,7 @@ func quorumSilent(s *Stop) *Reason {
 	if !q.Silent {
 		advice := q.NotSeen.Advice()
 		if q.NotSeen.Closed {
-			advice += " If it does, check the controllers manually, and then rerun with --ignore-quorum."
+			advice += " If it does, check the controllers manually, and then rerun with " + suggest.IgnoreQuorum.Phrase + "."
 		}
 		return notChecked("the controller quorum", q.NotSeen.Text, advice)
 	}
@@ -280,11 +281,11 @@ func quorumNotSeen(s *Stop) *Reason {
 	}
 	r := &Reason{Message: "it could not check the controller quorum", covers: gapsOfKind(inspect.GapQuorum)}
 	if why.MissingACL == (inspect.ACL{}) {
-		r.Advice = "Check the controllers manually, and then rerun with --ignore-quorum."
+		r.Advice = "Check the controllers manually, and then rerun with " + suggest.IgnoreQuorum.Phrase + "."
 		r.effects = []string{why.Text}
 		return r
 	}
-	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or accept the risk with --ignore-quorum or --no-strict."
+	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or accept the risk with " + suggest.IgnoreQuorum.Phrase + ". " + suggest.NotStrict.Phrase
 	return r
 }
 

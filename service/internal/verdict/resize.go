@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -33,13 +34,13 @@ func partitionsChanged(s *Stop) *Reason {
 	if clauses == nil {
 		return nil
 	}
-	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "In that case, or when you are ready to restart, add --ignore-partition-count.")
+	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "In that case, or when you are ready to restart, add "+suggest.IgnorePartitionCount.Phrase+".")
 	return &Reason{
 		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
 		cause:   "partitions seem to have been added to an internal topic",
 		effects: append([]string{"the partition count of " + english.And(topics) + " has probably changed"}, costs...),
 		action: "Don't restart any broker before you have followed " + partitions.ResizePage + ". " +
-			"Then run this check again with --ignore-partition-count. If a proxy adds a prefix to your ids and the partition count has never changed, this is a false alarm, so just add the flag.",
+			"Then run this check again with " + suggest.IgnorePartitionCount.Phrase + ". If a proxy adds a prefix to your ids and the partition count has never changed, this is a false alarm, so just add it.",
 	}
 }
 

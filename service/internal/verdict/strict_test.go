@@ -34,7 +34,7 @@ func TestOnlyAPermissionThatTheCheckNeedsMakesAStrictVerdictUnknown(t *testing.T
 			r := c.check(append(c.changes, strict)...)
 			require.Equal(t, c.want, r.Verdict, r.Message)
 			if c.want == Unknown {
-				require.Regexp(t, `^Grant .* --no-strict`, r.Summary().Action)
+				require.Regexp(t, `^Grant .* strict to false`, r.Summary().Action)
 			}
 		})
 	}
@@ -59,9 +59,9 @@ func TestStrictVerdictNamesWhatIsUncheckedAndOnlyFlagsThatHelp(t *testing.T) {
 		got            *Report
 		cause, lastTip string
 	}{
-		{judge(broker2, strict, countDenied), "the partition count", "--ignore-partition-count instead"},
-		{isWhole(strict, zooKeeper, minInSync(0), notSeen(inspect.GapMinInSync)), "ZooKeeper", "--ignore-quorum instead"},
-		{judge(broker2, strict, zooKeeper, mayBeDenied), "some topics", "--no-strict"},
+		{judge(broker2, strict, countDenied), "the partition count", "an exception for the partition count instead"},
+		{isWhole(strict, zooKeeper, minInSync(0), notSeen(inspect.GapMinInSync)), "ZooKeeper", "an exception for the controller quorum instead"},
+		{judge(broker2, strict, zooKeeper, mayBeDenied), "some topics", "strict to false"},
 	} {
 		require.Equal(t, "it could not check "+c.cause, c.got.Summary().Cause)
 		require.Regexp(t, c.lastTip+`\.$`, c.got.Summary().Action)

@@ -111,7 +111,7 @@ func (r *Report) goodSummary() Summary {
 	}
 	limit := "coordsvc could not check everything"
 	if r.NotChecked == nil {
-		limit = "the --ignore flags limited this check"
+		limit = "exceptions limited this check"
 	}
 	s = Summary{Headline: r.answer(r.clusterName()) + ", but " + limit + "."}
 	s.addNotChecked(r.NotChecked)
@@ -242,7 +242,7 @@ func (r *Report) nextStep(lead Reason) string {
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}
-	if lead.choice.flags != "" {
+	if lead.choice.exception != nil {
 		lead.action = joinSteps(lead.stepsAmong(lasting)...)
 	}
 	return lead.action

@@ -81,7 +81,7 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 			Effects:  []string{"coordsvc could not check the controller quorum (no API).", "Broker 2 holds 3 replicas."},
 		}},
 		"an ignored check is not reported as failed": {judge(broker2, withID, ignoreMuch), Summary{
-			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but the --ignore flags limited this check.",
+			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but exceptions limited this check.",
 			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count.", "Broker 2 holds 3 replicas."},
 		}},
 	} {

@@ -151,7 +151,7 @@ const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, becau
 var broker2 = []int32{2}
 
 func TestOkToStopSaysWhetherGroupsWouldKeepAWorkingCoordinator(t *testing.T) {
-	const accept = ", or add --ignore-topic __consumer_offsets to accept the risk."
+	const accept = ", or add an exception for topic \"__consumer_offsets\" to accept the risk."
 	checkReports(t, map[string]reportCase{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
@@ -192,7 +192,7 @@ func TestOkToStopSaysWhetherGroupsWouldKeepAWorkingCoordinator(t *testing.T) {
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
 		"no leader, and the stop changes nothing": {judge(broker2, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
 			"Do not stop broker 2 yet: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
-			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. You can add --ignore-broker 3 to proceed without broker 3. Any affected partitions will then stay offline or under-replicated."},
+			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. You can add an exception for broker 3 to proceed without broker 3. Any affected partitions will then stay offline or under-replicated."},
 		"no leader yet": {judge(broker2, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,

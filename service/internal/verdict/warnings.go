@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -68,7 +69,7 @@ func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 
 	for _, node := range s.mayBeNewBrokers(s.Controllers) {
 		list = append(list, fmt.Sprintf("coordsvc took node %d for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. "+
-			"If it is a new broker, it isn't serving yet, so wait until coordsvc brokers lists it.", node))
+			"If it is a new broker, it isn't serving yet, so wait until "+suggest.BrokerOverview.Phrase+" lists it.", node))
 	}
 	return list
 }
@@ -140,9 +141,9 @@ func (j *Judge) ignoredBrokerWarnings() (list []string) {
 		known := j.facts.IsBroker(node) || slices.Contains(j.facts.Quorum.Voters, node)
 		switch {
 		case j.broker(node).Stale:
-			list = append(list, fmt.Sprintf("--ignore-broker doesn't cover the stale metadata of broker %d, because Kafka can elect that broker as long as it is running.", node))
+			list = append(list, fmt.Sprintf("Ignoring a broker doesn't cover the stale metadata of broker %d, because Kafka can elect that broker as long as it is running.", node))
 		case j.runs(node):
-			list = append(list, fmt.Sprintf("Broker %d is running, but --ignore-broker excludes it from the check.", node))
+			list = append(list, fmt.Sprintf("Broker %d is running, but an exception excludes it from the check.", node))
 		case !known:
 			list = append(list, fmt.Sprintf("The ignored broker %d has no replica that coordsvc can see.", node))
 		}

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
+)
+
+// ourWords matches our flags and commands, except for the flags that kafka-acls.sh has too.
+var ourWords = sync.OnceValue(func() *regexp.Regexp {
+	words := []string{"--no-strict", "--ignore", " -t "}
+	for _, command := range kong.Must(newCLI()).Model.Children {
+		words = append(words, "coordsvc "+command.Name+`\b`)
+		for _, flag := range command.Flags {
+			if flag.Name != "cluster" {
+				words = append(words, "--"+flag.Name+`\b`)
+			}
+		}
+	}
+	return regexp.MustCompile(strings.Join(append(words, "--cluster="), "|"))
+})
+
+// The scenes check the responses (see [stage.callREST]). This test also covers the texts that no scene reaches.
+func TestNoTextOfTheServiceNamesAFlagOrACommandOfOurs(t *testing.T) {
+	checked := 0
+	for _, root := range []string{"../../service", "../../pool", "../../internal/server", "../../internal/auth", "../../internal/text/suggest"} {
+		require.NoError(t, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+			require.NoError(t, err)
+			for node := range ast.Preorder(file) {
+				if literal, ok := node.(*ast.BasicLit); ok {
+					require.NotRegexp(t, ourWords(), literal.Value, path)
+					checked++
+				}
+			}
+			return nil
+		}))
+	}
+	require.NotZero(t, checked)
+}
+
+func allSuggestions() []*coordsvcv1.Suggestion {
+	all := slices.Concat(suggest.Fixed, []suggest.Suggestion{
+		suggest.Timeout, suggest.IgnoreTopics([]string{"-a", "b"}), suggest.IgnoreBrokers([]int32{1, 2}), suggest.PartitionsOf(2),
+	})
+	var text strings.Builder
+	for _, s := range all {
+		text.WriteString(s.Phrase + "\n")
+	}
+	return suggestions.In(text.String(), all)
+}
+
+func TestEverySuggestionHasAFieldOrAnRPCAndAFlagOrACommand(t *testing.T) {
+	methods := coordsvcv1.File_coordsvc_v1_coordinators_proto.Services().Get(0).Methods()
+	for _, s := range allSuggestions() {
+		require.Regexp(t, ourWords(), wordsFor(s), s.GetPhrase())
+
+		exists := s.GetSetting() != ""
+		for i := range methods.Len() {
+			method := methods.Get(i)
+			hasField := s.GetField() == "" || method.Input().Fields().ByName(protoreflect.Name(s.GetField())) != nil
+			exists = exists || hasField && (s.GetRpc() == "" || s.GetRpc() == string(method.Name()))
+		}
+		require.True(t, exists, s.GetPhrase())
+
+		for _, other := range allSuggestions() {
+			require.Equal(t, other.GetPhrase() == s.GetPhrase(), strings.Contains(other.GetPhrase(), s.GetPhrase()), "one phrase contains another")
+		}
+	}
+}
+
+func TestRESTCallerCanApplyASuggestionWithoutReadingIt(t *testing.T) {
+	for scene, field := range map[string]string{
+		"scratch": "ignore_topics", "hidden-quorum": "strict", "resized": "ignore_partition_count", "hidden-topic": "strict", "retired": "ignore_brokers",
+	} {
+		simulate(t, func(t *testing.T, n network) {
+			s := n.startStage(t, scene)
+			s.serve(t)
+			query := url.Values{"node_ids": {"2"}}
+
+			var resp coordsvcv1.OkToStopResponse
+			require.Empty(t, s.callREST(t, "/v1/brokers:okToStop?"+query.Encode(), &resp))
+			require.NotEqual(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), scene)
+			require.NotEmpty(t, resp.GetSummary().GetSuggestions(), scene)
+			first := resp.GetSummary().GetSuggestions()[0]
+			require.Equal(t, field, first.GetField(), scene)
+
+			query[first.GetField()] = first.GetValues()
+			require.Empty(t, s.callREST(t, "/v1/brokers:okToStop?"+query.Encode(), &resp))
+			require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), scene)
+		})
+	}
+}
+
+func TestKeyThatLooksLikeASuggestionStaysText(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		for _, suggestion := range allSuggestions() {
+			require.Contains(t, s.run(t, "explain", suggestion.GetPhrase()).out, "Group "+strconv.Quote(suggestion.GetPhrase())+" does not exist")
+		}
+	})
+}
+
+func TestValuesOfASuggestionStayOneArgument(t *testing.T) {
+	for values, want := range map[string]string{"a b": " a,b", "-a": "=-a", "$(id)": " '$(id)'", "": " PATTERN"} {
+		require.Equal(t, "--ignore-topic"+want, wordsFor(&coordsvcv1.Suggestion{Field: "ignore_topics", Values: strings.Fields(values)}))
+	}
+}
+
+func TestErrorOfACallHasItsSuggestionAsAFlagAndAsALink(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "outage")
+		s.serve(t)
+
+		require.Contains(t, s.run(t, "keys", "--broker=2").err, "run: coordsvc partitions --broker 2")
+		require.Contains(t, s.runViaService(t, "keys", "--broker=2").err, "run: coordsvc partitions --broker 2")
+		_, page := n.get(t, s.url+"/console/keys?nodeIds=2")
+		require.Contains(t, page, `partitions?nodeIds=2">List the broker`)
+	})
+}

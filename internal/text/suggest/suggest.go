@@ -1,0 +1,64 @@
+// Package suggest lists what the service can suggest to its callers. A text refers to a suggestion by its phrase, which
+// names no flag and no command, and the response carries the suggestion as data (see package suggestions).
+package suggest
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// A Suggestion is a change to the request, another question to ask, or a setting to change. The message Suggestion of the
+// API documents the fields.
+type Suggestion struct {
+	Phrase, RPC, Field, Setting string
+	Values                      []string
+}
+
+// These suggestions are the same in every response, except that the service fills in the value of Timeout.
+var (
+	Timeout              = Suggestion{Phrase: "a longer timeout", Field: "timeout"}
+	NotStrict            = change("To proceed anyway, set strict to false.", "strict", "false")
+	IgnoreQuorum         = change("an exception for the controller quorum", "ignore_quorum", "true")
+	IgnorePartitionCount = change("an exception for the partition count", "ignore_partition_count", "true")
+	IgnoreSomeTopics     = change("an exception for these topics", "ignore_topics")
+	AsTransaction        = change("Ask about the transactional id instead.", "key_type", "TRANSACTION")
+	AsGroup              = change("Ask about the group instead.", "key_type", "GROUP")
+	UnnamedCluster       = change("an empty cluster name", "cluster", "")
+	PlainLookup          = change("a plain lookup", "explain", "false")
+	Explain              = Suggestion{Phrase: "a lookup with explain", RPC: "GetCoordinator", Field: "explain", Values: []string{"true"}}
+	HealthCheck          = Suggestion{Phrase: "the cluster's health check", RPC: "IsWhole"}
+	BrokerOverview       = Suggestion{Phrase: "the broker overview", RPC: "ListBrokers"}
+	OtherListener        = Suggestion{Phrase: "repeat this check with the client's bootstrap address", Setting: "kafka.brokers"}
+
+	// Fixed lists all of the above but Timeout.
+	Fixed = []Suggestion{
+		NotStrict, IgnoreQuorum, IgnorePartitionCount, IgnoreSomeTopics, AsTransaction, AsGroup, UnnamedCluster, PlainLookup,
+		Explain, HealthCheck, BrokerOverview, OtherListener,
+	}
+)
+
+func change(phrase, field string, values ...string) Suggestion {
+	return Suggestion{Phrase: phrase, Field: field, Values: values}
+}
+
+// IgnoreTopics suggests an exception for the given topics.
+func IgnoreTopics(topics []string) Suggestion {
+	quoted := strings.Fields(`"` + strings.Join(topics, `" "`) + `"`)
+	return change("an exception for "+english.Form(len(topics), "topic ", "topics ")+english.And(quoted), "ignore_topics", topics...)
+}
+
+// IgnoreBrokers suggests an exception for the given brokers.
+func IgnoreBrokers(nodes []int32) Suggestion {
+	s := change("an exception for "+english.Brokers(nodes), "ignore_brokers")
+	for _, node := range nodes {
+		s.Values = append(s.Values, fmt.Sprint(node))
+	}
+	return s
+}
+
+// PartitionsOf suggests listing the partitions of a broker.
+func PartitionsOf(node int32) Suggestion {
+	return Suggestion{Phrase: fmt.Sprintf("list broker %d's partitions", node), RPC: "ListPartitions", Field: "node_ids", Values: []string{fmt.Sprint(node)}}
+}
