@@ -76,6 +76,9 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, resp.GetVerdict(), resp)
 	require.Empty(t, resp.GetPartitions())
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE on TOPIC __consumer_offsets")
+	for _, permission := range []string{"DESCRIBE on TOPIC *", "DESCRIBE_CONFIGS on TOPIC *", "on CLUSTER", "on GROUP *", "on TRANSACTIONAL_ID *"} {
+		require.Contains(t, notSeen(resp), permission, "the first result must name all that the check needs")
+	}
 
 	for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
 		admin.allow(kmsg.ACLResourceTypeTopic, topic, kmsg.ACLOperationDescribe)
@@ -94,6 +97,12 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 		`Broker 2 holds \d+ replicas that coordsvc can see\.$`, resp.GetMessage())
 	require.Len(t, resp.GetNotChecked(), 4)
 	user.expect("UNKNOWN TOPICS_NOT_SEEN QUORUM_NOT_SEEN", "2")
+
+	code, text := user.run("is-whole", "1,2,8,9", "--no-strict")
+	require.Equal(t, 1, code, text)
+	require.Regexp(t, "^coordsvc cannot tell .* because it could not check node 8 and node 9", text)
+	code, text = user.run("is-whole", "1,2", "--no-strict")
+	require.Equal(t, 0, code, text)
 
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribe)
 	admin.allow(kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLOperationDescribe)
