@@ -42,8 +42,8 @@ func (s *Stop) hasUsed(acl inspect.ACL, denials []inspect.Gap) bool {
 	switch acl.ResourceType {
 	case "CLUSTER":
 		return s.facts.SeesAllGroups
-	case "TOPIC":
-		readConfigs := slices.ContainsFunc(s.facts.Topics, func(t inspect.Topic) bool { return t.MinInSync > 0 })
+	case "TOPIC": // the internal topics prove nothing, because they often have ACLs of their own
+		readConfigs := slices.ContainsFunc(s.facts.UserTopics, func(t inspect.UserTopic) bool { return t.MinInSync > 0 })
 		return readConfigs && !slices.ContainsFunc(denials, func(gap inspect.Gap) bool { return gap.Cause.MissingACL.ResourceType == "TOPIC" })
 	default:
 		return slices.ContainsFunc(s.facts.Resizes, func(r inspect.Resize) bool {

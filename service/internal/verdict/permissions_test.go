@@ -16,6 +16,7 @@ func TestFirstDenialNamesEveryPermissionThatWasNotTriedOut(t *testing.T) {
 	}
 	seesCluster := func(c *cluster) { c.SeesAllGroups = true }
 	seesGroups := func(c *cluster) { c.Resizes = []inspect.Resize{{Topic: &c.Topics[0]}} }
+	seesTopics := topic("a", "123", "123", 1)
 	noCluster := quorumNotSeenBy(denial("DESCRIBE", "CLUSTER", ""))
 	noGroups := func(c *cluster) {
 		c.Resizes = []inspect.Resize{{Topic: &c.Topics[0], NotSeen: denial("DESCRIBE", "GROUP", "*")}}
@@ -31,10 +32,11 @@ func TestFirstDenialNamesEveryPermissionThatWasNotTriedOut(t *testing.T) {
 		"nothing is denied":     {[]change{strict}, nil},
 		"a request failed":      {[]change{strict, quorumNotSeenBy(wasReset)}, nil},
 		"not strict":            {[]change{noCluster}, nil},
-		"only the cluster":      {[]change{strict, noCluster, seesGroups}, []string{transactions}},
-		"only the groups":       {[]change{strict, seesCluster, noGroups}, []string{transactions}},
+		"only the cluster":      {[]change{strict, noCluster, seesGroups, seesTopics}, []string{transactions}},
+		"only the groups":       {[]change{strict, seesCluster, noGroups, seesTopics}, []string{transactions}},
+		"no user topic yet":     {[]change{strict, seesCluster, noGroups}, []string{topics, transactions}},
 		"no configs were read":  {[]change{strict, seesCluster, noGroups, noTopic, minInSync(0)}, []string{topics, transactions}},
-		"an internal topic":     {[]change{strict, seesCluster, noInternalTopic}, []string{topics, groups, transactions}},
+		"an internal topic":     {[]change{strict, seesCluster, noInternalTopic, seesTopics}, []string{topics, groups, transactions}},
 		"the cluster is unused": {[]change{strict, noInternalTopic}, []string{topics, "DESCRIBE on CLUSTER", groups, transactions}},
 	} {
 		for _, r := range []*Report{judge(broker2, c.changes...), isWhole(c.changes...)} {
