@@ -45,7 +45,7 @@ func printByCause(w io.Writer, gaps []*coordsvcv1.Gap) {
 	for _, cause := range causes {
 		const maxInLine = 2
 		if len(facts[cause]) <= maxInLine {
-			printf(w, "coordsvc could not check %s: %s.\n", strings.Join(facts[cause], ", or "), cause)
+			printf(w, "coordsvc could not check %s: %s\n", strings.Join(facts[cause], ", or "), withPeriod(cause))
 			continue
 		}
 
@@ -53,8 +53,16 @@ func printByCause(w io.Writer, gaps []*coordsvcv1.Gap) {
 		for _, fact := range facts[cause] {
 			printf(w, "  - %s\n", fact)
 		}
-		printf(w, "%s.\n", english.Capitalized(cause))
+		printf(w, "%s\n", withPeriod(english.Capitalized(cause)))
 	}
+}
+
+// withPeriod ends a sentence, unless its last word is a value such as an address map, which the user may want to copy.
+func withPeriod(text string) string {
+	if lastWord := text[strings.LastIndex(text, " ")+1:]; strings.Contains(lastWord, "=") {
+		return text
+	}
+	return text + "."
 }
 
 func printGrants(w io.Writer, gaps []*coordsvcv1.Gap, printed once) {

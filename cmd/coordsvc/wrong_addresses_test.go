@@ -39,10 +39,14 @@ func TestEveryCommandThatFailsOnAnAdvertisedAddressPrintsTheAddressMap(t *testin
 			s := n.startLayout(t, democluster.Layout{Brokers: brokers, Groups: democluster.Names(20), Alter: advertiseWrongPorts})
 			s.serve(t)
 
-			for _, command := range []string{"keys", "keys -t transaction", "partitions", "explain orders", "brokers", "clusters", "is-whole"} {
+			for _, command := range []string{"keys", "keys -t transaction", "partitions", "explain orders", "brokers", "clusters", "is-whole", "ok-to-stop 1"} {
 				for _, run := range []func(*testing.T, ...string) outcome{s.run, s.runViaService} {
+					if brokers == 1 && command == "ok-to-stop 1" { // the only broker can never stop
+						continue
+					}
 					got := run(t, splitArgs(command)...)
 					require.Equal(t, 1, strings.Count(got.out+got.err, "kafka.address-map: --kafka-address-map 127.0.0.1:1="), "%s: %v", command, got)
+					require.NotRegexp(t, `--kafka-address-map \S+\.\s`, got.out+got.err, "%s: a period would be copied with the map", command)
 				}
 			}
 			require.Contains(t, s.run(t, "keys", "--kafka-discover-brokers=false").err, "--kafka-address-map 127.0.0.1:1=")
