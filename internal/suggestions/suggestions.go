@@ -4,6 +4,7 @@ package suggestions
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ type holder interface {
 // In returns the candidates that the text refers to, each only once.
 func In(text string, candidates []suggest.Suggestion) (found []*coordsvcv1.Suggestion) {
 	for _, c := range candidates {
-		if strings.Contains(text, c.Phrase) && !slices.ContainsFunc(found, hasPhrase(c.Phrase)) {
+		isMentioned := strings.Contains(text, c.Phrase) && replace(text, c.Phrase, "") != text
+		if isMentioned && !slices.ContainsFunc(found, hasPhrase(c.Phrase)) {
 			found = append(found, &coordsvcv1.Suggestion{Phrase: c.Phrase, Rpc: c.RPC, Field: c.Field, Setting: c.Setting, Values: c.Values})
 		}
 	}
@@ -74,20 +76,30 @@ func OfError(err error) (all []*coordsvcv1.Suggestion) {
 	return all
 }
 
-// Replacer returns a replacer that puts a client's words in place of the suggestions' phrases.
-func Replacer(list []*coordsvcv1.Suggestion, wordsFor func(*coordsvcv1.Suggestion) string) *strings.Replacer {
+// Replacer returns a function that puts a client's words in place of the suggestions' phrases.
+func Replacer(list []*coordsvcv1.Suggestion, wordsFor func(*coordsvcv1.Suggestion) string) func(string) string {
 	var pairs []string
 	for _, s := range list {
-		if s.GetPhrase() != "" {
+		if s.GetPhrase() != "" && !slices.Contains(pairs, s.GetPhrase()) {
 			pairs = append(pairs, s.GetPhrase(), wordsFor(s))
 		}
 	}
-	return strings.NewReplacer(pairs...)
+	return func(text string) string { return replace(text, slices.Clip(pairs)...) }
+}
+
+var quotedName = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`)
+
+// replace works like [strings.Replacer], but leaves quoted names alone, because a user's key may contain a phrase.
+func replace(text string, pairs ...string) string {
+	for _, name := range quotedName.FindAllString(text, -1) {
+		pairs = append(pairs, name, name)
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
 }
 
 // Reword applies [Replacer] to the texts of a response.
 func Reword(resp proto.Message, wordsFor func(*coordsvcv1.Suggestion) string) {
-	editAdvice(resp.ProtoReflect(), Replacer(Of(resp), wordsFor).Replace)
+	editAdvice(resp.ProtoReflect(), Replacer(Of(resp), wordsFor))
 }
 
 func eachHolder(root protoreflect.Message, visit func(protoreflect.Message, []*coordsvcv1.Suggestion)) {
