@@ -138,3 +138,12 @@ func TestErrorOfACallHasItsSuggestionAsAFlagAndAsALink(t *testing.T) {
 		require.Contains(t, page, `partitions?nodeIds=2">List the broker`)
 	})
 }
+
+func TestKeyThatTimesOutInALookupPointsToTheBrokersCommand(t *testing.T) {
+	var out strings.Builder
+	late := &coordsvcv1.LookupError{Reason: "DEADLINE_EXCEEDED", Message: "no broker answered"}
+	table := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, style{})
+	table.results([]*coordsvcv1.CoordinatorResult{found("a", 1, "kafka-1"), {Key: "b", Outcome: &coordsvcv1.CoordinatorResult_Error{Error: late}}})
+	table.end(1)
+	require.Contains(t, out.String(), "DEADLINE_EXCEEDED: no broker answered\nTo see the state of the brokers, run: coordsvc brokers\n")
+}
