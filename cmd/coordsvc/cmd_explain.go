@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -58,12 +57,9 @@ func (c *explainCmd) Run(inv *invocation) error {
 	}
 
 	printWarning(inv.err, resp.GetWarning())
-	printWarning(inv.err, missingKeyWarning(keys, resp.GetResults()))
+	printWarning(inv.err, listWarning(keys, resp.GetResults()))
 	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
 		return err
-	}
-	if c.Output != "json" && slices.ContainsFunc(resp.GetResults(), lacksDetails) {
-		fmt.Fprintln(inv.err, "coordsvc could not check whether the groups read all of their topics: explain at most 20 groups in one call.")
 	}
 
 	for _, result := range resp.GetResults() {
@@ -72,13 +68,6 @@ func (c *explainCmd) Run(inv *invocation) error {
 		}
 	}
 	return nil
-}
-
-// lacksDetails reports whether the service has left out a group's details, as it does if a call has too many keys. Such a
-// result has a member count, but no member list.
-func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
-	d := result.GetExplanation().GetDescription()
-	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0
 }
 
 // passes reports whether a key is healthy enough for the command to exit with 0. A coordinator must be serving the key.

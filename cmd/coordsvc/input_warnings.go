@@ -26,19 +26,15 @@ func keyWarning(keys []askedKey) string {
 	return first.place() + warnings[0].Text(first.key)
 }
 
-// missingKeyWarning returns a warning if a key that does not exist looks like a list, such as "orders payments", and
+// listWarning returns a warning if a key that isn't known to exist looks like a list, such as "orders payments", and
 // otherwise "". It also returns "" if the user has already seen a warning from [keyWarning].
-func missingKeyWarning(keys []askedKey, results []*coordsvcv1.CoordinatorResult) string {
+func listWarning(keys []askedKey, results []*coordsvcv1.CoordinatorResult) string {
 	if keyWarning(keys) != "" {
 		return ""
 	}
 
 	for _, result := range results {
-		d := result.GetExplanation().GetDescription()
-		if d == nil || d.GetExists() {
-			continue
-		}
-		w, ok := keytext.WarningAt([]string{result.GetKey()}, 0, keytext.Missing)
+		w, ok := keytext.WarningAt([]string{result.GetKey()}, 0, result.GetExplanation().GetDescription().GetExists())
 		if ok && w.Problem == keytext.ListProblem {
 			return w.Text(result.GetKey())
 		}

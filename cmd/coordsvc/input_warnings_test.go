@@ -83,16 +83,16 @@ func TestLookupWarnsOfATableOrTrailingSpacesOnStdin(t *testing.T) {
 	}
 }
 
-func TestKeyWithASpaceLooksLikeAListOnlyIfItDoesNotExist(t *testing.T) {
+func TestKeyWithASpaceLooksLikeAListUnlessItExists(t *testing.T) {
 	warning := func(key string, d *coordsvcv1.KeyDescription) string {
 		result := &coordsvcv1.CoordinatorResult{Key: key, Explanation: &coordsvcv1.Explanation{Description: d}}
-		return missingKeyWarning([]askedKey{{key: key}}, []*coordsvcv1.CoordinatorResult{result})
+		return listWarning([]askedKey{{key: key}}, []*coordsvcv1.CoordinatorResult{result})
 	}
 	missing := &coordsvcv1.KeyDescription{}
 
 	require.Contains(t, warning("my group", missing), `"my group" looks like a list`)
 	require.Empty(t, warning("my group", &coordsvcv1.KeyDescription{Exists: true}))
-	require.Empty(t, warning("my group", nil), "Kafka did not report whether the key exists")
+	require.Contains(t, warning("my group", nil), "looks like a list", "Kafka did not report whether the key exists")
 	require.Empty(t, warning("orders", missing))
 	require.Empty(t, warning("a,b", missing), "keyWarning has already warned about this key")
 }

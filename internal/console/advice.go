@@ -1,7 +1,7 @@
 package console
 
 import (
-	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -23,7 +23,7 @@ var questions = map[string]struct{ text, screen string }{
 // addSuggestions adds a link to the answer for each other question in the list, and for a longer timeout.
 func (p *page) addSuggestions(a *answer, list []*coordsvcv1.Suggestion) {
 	for _, s := range list {
-		if s.GetField() == "timeout" && !p.Long {
+		if s.GetField() == "timeout" {
 			a.WaitLonger = p.waitLonger()
 		}
 
@@ -38,9 +38,9 @@ func (p *page) addSuggestions(a *answer, list []*coordsvcv1.Suggestion) {
 	}
 }
 
-// exceptionLink returns a link to this page that adds the suggested exceptions, or nil if there are none.
-func (p *page) exceptionLink(list []*coordsvcv1.Suggestion) *link {
-	params := maps.Clone(p.params)
+// addingExceptions returns a control that adds the suggested exceptions, or nil if there are none.
+func addingExceptions(list []*coordsvcv1.Suggestion) *control {
+	changes := url.Values{}
 	var added []string
 	for _, s := range list {
 		field, values := requestField(s.GetField()), s.GetValues()
@@ -50,15 +50,15 @@ func (p *page) exceptionLink(list []*coordsvcv1.Suggestion) *link {
 
 		name := field.JSONName()
 		added = append(added, exceptionSubject(name, values))
-		if field.IsList() {
-			values = slices.Concat(params[name], values)
+		changes[name] = append(changes[name], values...)
+		if !field.IsList() { // the user may have ticked the checkbox meanwhile
+			changes.Add(withoutParam, name)
 		}
-		params[name] = slices.Compact(slices.Sorted(slices.Values(values)))
 	}
 	if added == nil {
 		return nil
 	}
-	return &link{"Check again, ignoring " + english.And(added), p.link(p.Screen, params)}
+	return &control{"Check again, ignoring " + english.And(added), changes.Encode()}
 }
 
 // actionOf returns the action of a summary without the suggestion about strict, because the console is always strict.

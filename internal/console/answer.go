@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/status"
-
-	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // A tone names an icon and its color in the stylesheet.
@@ -38,11 +36,14 @@ type answer struct {
 	Copies   *copies
 
 	// WaitLonger is set if a longer timeout might give a better answer.
-	WaitLonger *link
+	WaitLonger *control
 	// Exception repeats the check with the exceptions that the advice suggests.
-	Exception *link
+	Exception *control
 	// Resend makes console.js submit the form that it has kept in the tab's history (resend.go).
 	Resend bool
+
+	// Mistake is set if the question has a mistake in a field of the form.
+	Mistake *mistake
 
 	// Suggestions link to the keys that the user may have meant, or to other questions, and are shown right below the cause.
 	Suggestions []link
@@ -65,10 +66,10 @@ type answer struct {
 
 	LinksLabel string
 	Links      []link
+	Controls   []*control // follow the links
 
-	summary     *coordsvcv1.Summary // of a verdict, or nil
-	isEmptyForm bool                // the user has not asked anything yet
-	status      *status.Status      // decides the HTTP status; nil means 200
+	isEmptyForm bool           // the user has not asked anything yet
+	status      *status.Status // decides the HTTP status; nil means 200
 }
 
 // A headline is the main sentence of a page. It may contain a key or another untrusted name, which the template formats
@@ -94,6 +95,12 @@ func (a *answer) Title() string {
 	return h.Before + h.Name.String() + h.After
 }
 
+// Failed reports whether the answer is an error.
+func (a *answer) Failed() bool { return a.status != nil }
+
+// A mistake is an error message that console.js shows at the field with the given name.
+type mistake struct{ Field, Text string }
+
 // A fix is a box that says what to do.
 type fix struct {
 	Title, Text, Command string
@@ -107,6 +114,7 @@ type notice struct {
 	Lead, Text    string
 	Command, More string
 	Link          *link
+	Control       *control
 }
 
 type link struct{ Text, URL string }

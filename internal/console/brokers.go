@@ -15,8 +15,14 @@ import (
 
 // brokersScreen shows each broker's state, how many keys it coordinates, and whether it is safe to stop.
 type brokersScreen struct {
-	req  coordsvcv1.ListPartitionsRequest
-	sort string
+	req   coordsvcv1.ListPartitionsRequest
+	order order
+}
+
+// An order is the URL parameter "sort": a column, with a minus sign before it if its usual order is reversed.
+type order struct {
+	column   string
+	reversed bool
 }
 
 type brokerTable struct {
@@ -24,7 +30,7 @@ type brokerTable struct {
 
 	shares [2]evenShare // for groups and for transactional ids, in the order of listedKinds
 	page   *page
-	sort   string
+	order  order
 }
 
 type brokerRow struct {
@@ -123,23 +129,23 @@ func stateOf(health *coordsvcv1.BrokerHealth) mark {
 	return brokerStates[health.GetState()]
 }
 
-// brokerOrders maps each value of the URL parameter "sort" to the order of the table.
+// brokerOrders has the usual order of each column.
 var brokerOrders = map[string]struct {
-	direction string // for aria-sort
+	ascending bool
 	compare   func(a, b *brokerRow) int
 }{
-	"state":        {"descending", func(a, b *brokerRow) int { return severity[b.State.Tone] - severity[a.State.Tone] }},
-	"broker":       {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Node, b.Node) }},
-	"rack":         {"ascending", func(a, b *brokerRow) int { return compareByNumbers(a.Rack, b.Rack) }},
-	"release":      {"ascending", func(a, b *brokerRow) int { return compareVersions(a.Release, b.Release) }},
-	"groups":       {"descending", func(a, b *brokerRow) int { return b.Loads[0].keys - a.Loads[0].keys }},
-	"transactions": {"descending", func(a, b *brokerRow) int { return b.Loads[1].keys - a.Loads[1].keys }},
-	"verdict":      {"descending", func(a, b *brokerRow) int { return severity[b.Verdict.Tone] - severity[a.Verdict.Tone] }},
+	"state":        {false, func(a, b *brokerRow) int { return severity[b.State.Tone] - severity[a.State.Tone] }},
+	"broker":       {true, func(a, b *brokerRow) int { return cmp.Compare(a.Node, b.Node) }},
+	"rack":         {true, func(a, b *brokerRow) int { return compareByNumbers(a.Rack, b.Rack) }},
+	"release":      {true, func(a, b *brokerRow) int { return compareVersions(a.Release, b.Release) }},
+	"groups":       {false, func(a, b *brokerRow) int { return b.Loads[0].keys - a.Loads[0].keys }},
+	"transactions": {false, func(a, b *brokerRow) int { return b.Loads[1].keys - a.Loads[1].keys }},
+	"verdict":      {false, func(a, b *brokerRow) int { return severity[b.Verdict.Tone] - severity[a.Verdict.Tone] }},
 }
 
 func (s *brokersScreen) read(p *page) error {
-	s.sort = strings.ToLower(cmp.Or(p.params.Get("sort"), "broker"))
-	if _, ok := brokerOrders[s.sort]; !ok {
+	s.order.column, s.order.reversed = strings.CutPrefix(strings.ToLower(cmp.Or(p.params.Get("sort"), "broker")), "-")
+	if _, ok := brokerOrders[s.order.column]; !ok {
 		return &refusalError{headline: "There is no such column", advice: "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	p.unused = []string{"nodeIds"} // the page compares all brokers
@@ -150,29 +156,27 @@ func (s *brokersScreen) read(p *page) error {
 }
 
 func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
-	s.req.Timeout = verdictTimeout(ctx, &s.req)
-	longer, cancel := p.withExtraSecond(ctx)
-	defer cancel()
-	resp, err := p.api.ListPartitions(longer, &s.req)
+	resp, err := check(ctx, p, p.api.ListPartitions, &s.req)
 	if err != nil {
 		return nil, err
 	}
 	// List the brokers again, because ListPartitions may have found that one of them doesn't respond.
-	known, err := p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()})
+	known, err := call(p.r.Context(), p, p.api.ListBrokers, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()})
 	if err != nil {
 		return nil, err
 	}
 
-	table := &brokerTable{Rows: brokerRows(p, known, resp), page: p, sort: s.sort}
+	table := &brokerTable{Rows: brokerRows(p, known, resp), page: p, order: s.order}
 	for column := range listedKinds {
 		table.addLoads(column, resp)
 	}
 	a := &answer{
-		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerTableCopies(&s.req, resp),
-		Notices:   slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
-		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
+		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table,
+		Notices: slices.Concat(addressProblems(known), table.problemNotices(resp.GetPartitions(), known), table.retired(known)),
+		Copies:  p.copies("brokers", "/v1/partitions", &s.req, resp),
 	}
-	a.addWarnings(resp.GetWarnings())
+	// The command needs two parts, because "coordsvc brokers" says nothing about keys that cannot commit.
+	a.Copies.command = p.command("brokers", nil) + " && " + p.command("partitions", nil, "--problems")
 
 	for _, row := range table.Rows {
 		if severity[row.State.Tone] > severity[a.Tone] {
@@ -180,15 +184,14 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		}
 	}
 	if a.Tone != "" && table.Long() && !p.params.Has("sort") { // in a long table, show the unhealthy brokers first
-		table.sort = "state"
+		table.order.column = "state"
 	}
-	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)
+	slices.SortStableFunc(table.Rows, brokerOrders[table.order.column].compare)
+	if table.order.reversed {
+		slices.Reverse(table.Rows)
+	}
 	table.addOutage(a, resp)
 	return a, nil
-}
-
-func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
-	return &copies{"brokers", p.command("brokers", nil), p.curl(brokersPath, p.query()), resp}
 }
 
 // brokerRows returns a row for each broker, sorted by node id. That includes brokers that are down. Metadata's broker list
@@ -391,15 +394,21 @@ type columnHead struct {
 	Column, Direction string // Direction is empty unless the table is sorted by this column
 }
 
-// Heads returns the headers of the columns. Each is a link that sorts the table by its column.
+// Heads returns the headers of the columns. Each is a link that sorts the table by its column, or reverses that order.
 func (t *brokerTable) Heads() (heads []columnHead) {
 	for _, column := range []struct{ name, label string }{
 		{"state", "State"}, {"broker", "Broker"}, {"rack", "Rack"}, {"release", "Version"},
 		{"groups", "Groups"}, {"transactions", "Transactional ids"}, {"verdict", "Safe to stop?"},
 	} {
 		head := columnHead{link: link{column.label, t.page.Link("brokers", "sort", column.name)}, Column: column.name}
-		if column.name == t.sort {
-			head.Direction = brokerOrders[column.name].direction
+		if column.name == t.order.column {
+			head.Direction = "descending"
+			if brokerOrders[column.name].ascending != t.order.reversed {
+				head.Direction = "ascending"
+			}
+			if !t.order.reversed {
+				head.URL = t.page.Link("brokers", "sort", "-"+column.name)
+			}
 		}
 		heads = append(heads, head)
 	}

@@ -31,7 +31,7 @@ var healthNotices = []struct {
 	{notChecked, " may be unable to commit.", warn},
 }
 
-// problemNotices returns the notices about unhealthy brokers and partitions, worst first. It doesn't cover
+// problemNotices returns the notices about unhealthy brokers and partitions. It doesn't cover
 // ListBrokersResponse.Problems, because addressProblems makes the notices for those.
 func (t *brokerTable) problemNotices(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
@@ -66,9 +66,7 @@ func (t *brokerTable) problemNotices(all partitions, known *coordsvcv1.ListBroke
 		list = append(list, notice{Tone: warn, Lead: brokersAre(behind.collect(catchingUp), "out of sync"), Text: "This affects " + behind.names() + "."})
 	}
 
-	list = append(list, partitionWarnings(all)...)
-	slices.SortStableFunc(list, func(a, b notice) int { return severity[b.Tone] - severity[a.Tone] })
-	return list
+	return append(list, partitionWarnings(all)...)
 }
 
 // partitionWarnings returns one notice for each distinct warning. Each notice names the partitions that have the warning.

@@ -45,68 +45,41 @@ func (p *page) whichCluster() *answer {
 		a.Headline, a.Cause = headlineWithName("There is no cluster ", wanted, ""), ""
 	}
 	for _, c := range p.Clusters() {
-		a.Links = append(a.Links, c.link)
+		a.Controls = append(a.Controls, c.control)
 	}
 	return a
 }
 
-// A clusterLink is an entry in the menu for switching clusters. It normally keeps the user on the same page: from the
-// broker list of one cluster, it leads to the broker list of the chosen cluster.
-type clusterLink struct {
-	link
+// A clusterChoice is an entry in the menu for switching clusters. It asks the page's question of another cluster.
+type clusterChoice struct {
+	*control
 	Current, Reachable bool
-	// Action is set if the question is too long for the link. The menu then submits the page's form to this URL.
-	Action string
 }
 
-// Clusters returns the entries of the cluster menu.
-func (p *page) Clusters() (links []clusterLink) {
+// Clusters returns the entries of the cluster menu. Exceptions stay behind, because a broker that is lost, or a topic that
+// doesn't matter, can be essential in another cluster.
+func (p *page) Clusters() (choices []clusterChoice) {
 	for _, c := range p.clusters {
-		there := p.switchedTo(c)
-		entry := clusterLink{link: link{cmp.Or(c.GetName(), unnamed), there.Self()}, Current: c == p.Cluster, Reachable: c.GetReachable()}
-		switch {
-		case p.Tab == "":
-			entry.URL = there.Link("lookup")
-		case len(entry.URL) > maxLinkBytes:
-			entry.URL = there.Link(p.Screen)
-			submitsExceptions := p.hasField("ignoreTopics") && p.HasExceptions()
-			if p.Form != nil && !submitsExceptions {
-				entry.Action = there.Action()
+		params := url.Values{"cluster": {c.GetName()}}
+		if p.Cluster != nil && c != p.Cluster {
+			for _, name := range exceptions {
+				params[name] = nil
 			}
 		}
-		links = append(links, entry)
+		choices = append(choices, clusterChoice{replacing(cmp.Or(c.GetName(), unnamed), params), c == p.Cluster, c.GetReachable()})
 	}
-	return links
+	return choices
 }
 
-// switchedTo returns a copy of the page that asks its question of the given cluster. Exceptions stay behind, because a
-// broker that is lost, or a topic that doesn't matter, can be essential in another cluster.
-func (p *page) switchedTo(c *coordsvcv1.Cluster) *page {
-	there := *p
-	there.Cluster = c
-	there.params = url.Values{}
-	maps.Copy(there.params, p.params)
-	there.params.Set("cluster", c.GetName())
-	there.params.Del("pageToken")
-	there.params.Del("page")
-
-	if p.Cluster != nil && c != p.Cluster {
-		for _, name := range exceptions {
-			there.params.Del(name)
-		}
-	}
-	return &there
-}
-
-// otherClusters returns a link to each of the other reachable clusters (see clusterLink). A link's text is the cluster's
-// name with the given prefix, as in "try prod-eu".
-func (p *page) otherClusters(before string) (links []link) {
+// otherClusters returns the controls for the other reachable clusters. Their text is the cluster's name with the given
+// prefix, as in "try prod-eu".
+func (p *page) otherClusters(before string) (controls []*control) {
 	for _, c := range p.Clusters() {
 		if !c.Current && c.Reachable {
-			links = append(links, link{before + c.Text, c.URL})
+			controls = append(controls, &control{before + c.Text, c.Changes})
 		}
 	}
-	return links
+	return controls
 }
 
 const unnamed = "(default)"

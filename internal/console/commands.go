@@ -2,14 +2,13 @@ package console
 
 import (
 	"html/template"
-	"maps"
 	"net/url"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
@@ -45,6 +44,49 @@ func (c *copies) json() template.HTML {
 	body, _ := apicodec.MarshalJSON(c.resp) // fails only if a broker sent text that is not UTF-8
 	body = keytext.EscapeJSON(body)
 	return template.HTML(elementText.Replace(string(body))) // elementText has escaped it
+}
+
+// copies returns the copies for an API call. name is the command that makes the call, and path is its REST route.
+func (p *page) copies(name, path string, req request, resp proto.Message) *copies {
+	params := apicodec.Query(req)
+	params.Del("timeout") // the page may have set it
+	if p.timeout != p.DefaultTimeout {
+		params.Set("timeout", p.params.Get("timeout"))
+	}
+	return &copies{name, p.commandFor(name, req), p.curl(path, params), resp}
+}
+
+// requestFlags has the flag of the commands for each request field that a page can set.
+var requestFlags = []struct{ field, flag string }{
+	{"keyType", "--type"}, {"nodeIds", "--broker"}, {"partitions", "--partition"}, {"contains", "--contains"}, {"states", "--state"},
+	{"ignoreTopics", "--ignore-topic"}, {"ignoreBrokers", "--ignore-broker"}, {"ignoreQuorum", "--ignore-quorum"},
+	{"ignorePartitionCount", "--ignore-partition-count"}, {"racks", "--rack"},
+}
+
+// commandFor returns the command that sends req, with some more flags.
+func (p *page) commandFor(name string, req request, more ...string) string {
+	params := apicodec.Query(req)
+	var args, flags []string
+	if fieldOf(req, "hosts") != nil { // ok-to-stop and is-whole take the nodes as arguments
+		args = slices.Concat(params["nodeIds"], params["hosts"])
+		params.Del("nodeIds")
+	}
+
+	for _, f := range requestFlags {
+		for _, value := range params[f.field] {
+			switch field := fieldOf(req, f.field); {
+			case field.Kind() == protoreflect.BoolKind:
+				flags = append(flags, f.flag)
+			case field.Enum() != nil:
+				flags = append(flags, f.flag, strings.ToLower(value))
+			case field.IsList(): // such a flag splits its value at commas
+				flags = append(flags, shell.Flag(f.flag, strings.ReplaceAll(value, ",", `\,`))...)
+			default:
+				flags = append(flags, shell.Flag(f.flag, value)...)
+			}
+		}
+	}
+	return p.command(name, args, append(flags, more...)...)
 }
 
 // command returns a coordsvc command line that asks this server about this page's cluster. The line contains no token,
@@ -98,21 +140,6 @@ func (p *page) explainCommand(kind *keyKind, keys []string, results []*result) s
 	return p.command("explain", keys, kind.flags("--strict")...)
 }
 
-// brokerTableCopies returns the copies for the brokers page. The table's states, counts and verdicts all come from
-// ListPartitions. The command needs two parts, because "coordsvc brokers" says nothing about keys that cannot commit.
-func (p *page) brokerTableCopies(req *coordsvcv1.ListPartitionsRequest, resp *coordsvcv1.ListPartitionsResponse) *copies {
-	params := p.query()
-	for _, name := range exceptions {
-		if p.isSet(name) {
-			params[name] = p.params[name]
-		}
-	}
-	params["ignoreTopics"] = req.GetIgnoreTopics() // as the page has split them
-
-	command := p.command("brokers", nil) + " && " + p.command("partitions", nil, "--problems")
-	return &copies{"brokers", command, p.curl("/v1/partitions", params), resp}
-}
-
 // serviceURL returns the URL of the REST port as the browser sees it.
 func (p *page) serviceURL() string {
 	scheme := "http://"
@@ -131,17 +158,9 @@ func (k *keyKind) flags(more ...string) []string {
 	return append([]string{"--type", strings.ToLower(k.Type.String())}, more...)
 }
 
-const brokersPath = "/v1/brokers"
-
 // curl returns the curl command for a REST call. The command reads the credentials from shell variables, so that it is
 // safe to share.
 func (p *page) curl(path string, params url.Values, options ...string) string {
-	takesTimeout := params != nil && path != brokersPath // a POST has its timeout in the body
-	if takesTimeout && p.timeout != p.DefaultTimeout {
-		params = maps.Clone(params)
-		params.Set("timeout", p.params.Get("timeout"))
-	}
-
 	line := "curl "
 	if p.Certificates {
 		line += `--cert "$CERT" --key "$KEY" `

@@ -11,6 +11,7 @@
 //   - A mark is a tone with a short text, such as "Down".
 //   - A notice is one line about a problem.
 //   - A fix is a box that says what to do.
+//   - A control is a button that asks the question again, usually with a change.
 //
 // Three more words come from the API:
 //
@@ -25,7 +26,7 @@
 //  1. A call of ListClusters authenticates the browser and fills the cluster menu.
 //  2. The requested screen reads the user's input (the question) from the URL or from the form.
 //  3. The screen calls the API and returns the result to show (the answer, see answer.go). If it returns an error
-//     instead, failure.go turns the error into an answer.
+//     instead, failure.go turns the error into an answer. calls.go adds the gaps and warnings of each response.
 //  4. The templates write the top bar, the question and the answer. If step 3 is slow, the top bar and the question are
 //     sent without waiting for it. The templates show each invisible character as a label, such as [U+202E]
 //     (visible.go).
@@ -84,8 +85,8 @@ type screen interface {
 	// read parses the user's input from the URL or the form, and sets p.Form if the screen has a form. It does not wait
 	// for Kafka.
 	read(p *page) error
-	// answer makes the API calls that wait for Kafka, and returns the result to show. It must not change p or p.Form,
-	// because another goroutine may be rendering the top of the page from them.
+	// answer makes the API calls that wait for Kafka, and returns the result to show. It must not change the question in
+	// p or p.Form, because another goroutine may be rendering the top of the page from them.
 	answer(ctx context.Context, p *page) (*answer, error)
 }
 

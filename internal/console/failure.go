@@ -16,6 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // failureHeadlines holds the headlines of error pages. page.failure tries three keys for an error, in this order: the
@@ -39,13 +40,9 @@ var failureHeadlines = map[string]string{
 	codes.NotFound.String():         "There is no such page",
 }
 
-// A refusalError reports a mistake in the user's input. It carries the headline and the advice for the error page.
-type refusalError struct {
-	headline, advice string
-	cause            error // the API's error, if the API has found the mistake
-}
-
-func (e *refusalError) Unwrap() error { return e.cause }
+// A refusalError reports a mistake in the user's input. It carries the headline and the advice for the error page, and the
+// parameter that has the mistake, if that is known.
+type refusalError struct{ headline, advice, field string }
 
 func (e *refusalError) Error() string { return e.headline }
 
@@ -63,7 +60,7 @@ func (p *page) failure(err error) *answer {
 		Headline: plainHeadline(cmp.Or(failureHeadlines[cause], failureHeadlines[errorInfo.GetReason()], failureHeadlines[s.Code().String()], "The request failed")),
 	}
 
-	p.addSuggestions(a, suggestions.OfError(cmp.Or(errors.Unwrap(err), err)))
+	p.addSuggestions(a, suggestions.OfError(err))
 
 	var refusal *refusalError
 	switch {
@@ -73,14 +70,23 @@ func (p *page) failure(err error) *answer {
 		return p.resendAnswer()
 	case errors.As(err, &refusal):
 		a.Tone, a.Headline = warn, plainHeadline(refusal.headline)
+		a.Mistake = p.mistakeAt(refusal.field, refusal.headline+". "+a.Cause)
 	case cause == auth.CauseNoCredentials && p.Tokens:
 		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the coordsvc API.", true
 	case cause == auth.CauseMalformed && p.Screen == "sign-in": // on other screens, the user has not pasted anything
 		a.Tone, a.Cause, a.SignIn = locked, "This text is not a token. Paste only the token, without its name.", true
 	case s.Code() == codes.Unauthenticated:
 		a.Tone, a.SignIn = locked, p.Tokens
+	case s.Code() == codes.PermissionDenied:
+		a.SignIn = p.Tokens
 	case s.Code() == codes.InvalidArgument, s.Code() == codes.NotFound:
 		a.Tone = warn
+		if list := violations(err); list != nil {
+			a.Mistake = p.mistakeAt(list[0].GetField(), sentence(list[0].GetDescription()))
+		}
+		if a.Mistake != nil { // the API's message also has the field's name, which the user doesn't know
+			a.Cause = a.Mistake.Text
+		}
 	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
 		a.status = s
 		if s.Code() == codes.DeadlineExceeded {
@@ -108,13 +114,22 @@ func violations(err error) []*errdetails.BadRequest_FieldViolation {
 
 func causeOf(err error) string { return detail[errdetails.ErrorInfo](err).GetMetadata()["cause"] }
 
-// withHeadline turns an error about an invalid broker or partition in the request into a refusalError with the given
-// headline. It returns other errors unchanged.
-func withHeadline(err error, headline string) error {
-	if list := violations(err); len(list) > 0 && (list[0].GetField() == "node_ids" || list[0].GetField() == "partitions") {
-		return &refusalError{headline: headline, advice: list[0].GetDescription(), cause: err}
+// mistakeAt returns a mistake in a request field such as node_ids or keys[3], or nil if the form has no such field.
+func (p *page) mistakeAt(name, text string) *mistake {
+	field := requestField(spelling.WithoutBrackets(name))
+	if field == nil || !p.hasField(field.JSONName()) {
+		return nil
 	}
-	return err
+	return &mistake{field.JSONName(), text}
+}
+
+// failureAbout is like [page.failure], but uses the given headline if the API has rejected a broker or a partition.
+func (p *page) failureAbout(err error, headline string) *answer {
+	a := p.failure(err)
+	if a.Mistake != nil && slices.Contains([]string{"nodeIds", "partitions"}, a.Mistake.Field) {
+		a.Headline = plainHeadline(headline)
+	}
+	return a
 }
 
 // A refusedKey is a key that made a lookup fail, because the key is invalid or the policy denies access to it.
@@ -143,6 +158,7 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	case a.status.Code() == codes.InvalidArgument:
 		a.Headline = plainHeadline(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
 		a.Cause = "coordsvc did not look up any of the keys."
+		a.Mistake.Text = quoted(blamed[0]) + " is not valid. " + a.Refused[0].Why
 	default:
 		p.requestAccess(a, kind, keys, blamed, n)
 	}
@@ -171,7 +187,7 @@ func (p *page) requestAccess(a *answer, kind *keyKind, requestedKeys, keysToAllo
 	}
 
 	a.Tone, a.Headline = locked, headlineWithName("", p.Caller, " is not allowed to look up "+what+p.In())
-	a.Cause, a.SignIn = "No rule in the coordsvc policy grants this access.", p.Tokens
+	a.Cause = "No rule in the coordsvc policy grants this access."
 	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, keysToAllow)}
 	if slices.Contains(keysToAllow, "") {
 		a.Fix.Text = "This rule allows all " + kind.Noun + "s. Narrow its prefixes, and send it to whoever runs coordsvc:"
@@ -181,7 +197,8 @@ func (p *page) requestAccess(a *answer, kind *keyKind, requestedKeys, keysToAllo
 	}
 
 	a.LinksLabel = "You can still"
-	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
+	a.Links = []link{{"see the brokers" + p.In(), p.Link("brokers")}}
+	a.Controls = p.otherClusters("try ")
 }
 
 // policyRule returns a YAML policy with one rule, which lets the caller look up any key that starts with one of the given

@@ -36,10 +36,6 @@ type foundRow struct {
 	Node, Address, Partition string // empty if not known
 }
 
-func (s *findScreen) read(p *page) error { return s.readKeys(p, "keys", p.maxFoundKeys()) }
-
-func (p *page) maxFoundKeys() int { return min(maxRows, p.MaxKeys) }
-
 func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return s.lookUp(ctx, p, func(results []*result) *answer {
 		found := &foundKeys{Kind: s.Kind, Chart: newChart(p, results)}
@@ -47,21 +43,8 @@ func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		for _, same := range s.byCause(results) {
 			found.Sections = append(found.Sections, s.section(p, same, anchored))
 		}
-		return &answer{Headline: s.headline(results), Notices: warningsOf(results), Found: found}
+		return &answer{Headline: s.headline(results), Found: found}
 	}), nil
-}
-
-// warningsOf returns a notice for each distinct warning in the results. A result has a warning if its coordinator is
-// probably down.
-func warningsOf(results []*result) (notices []notice) {
-	seen := map[string]bool{"": true}
-	for _, r := range results {
-		if warning := r.GetWarning(); !seen[warning] {
-			seen[warning] = true
-			notices = append(notices, notice{Tone: bad, Lead: "A coordinator is unreachable.", Text: warning + " Click one of its keys to find out why."})
-		}
-	}
-	return notices
 }
 
 func (s *findScreen) headline(results []*result) headline {
@@ -181,18 +164,13 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 		section.Reason, section.Problem.Text = "", cause
 	}
 	if e.GetDescription().GetExistsAsOtherType() {
-		section.Problem.Link = s.otherKindLink(p, same)
+		other := s.Kind.other()
+		section.Problem.Control = lookingUp("Look up the "+other.Noun+english.Form(len(same), "", "s"), other, keysOf(same))
 	}
 	if f.name == notAllowed {
 		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)
 	}
 	return section
-}
-
-// otherKindLink returns a link that looks up the same keys with the other key type.
-func (s *findScreen) otherKindLink(p *page, same []*result) *link {
-	other := s.Kind.other()
-	return p.lookupLink("Look up the "+other.Noun+english.Form(len(same), "", "s"), other, keysOf(same))
 }
 
 func keysOf(results []*result) (keys []string) {

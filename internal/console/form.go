@@ -1,6 +1,7 @@
 package console
 
 import (
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,13 +15,15 @@ import (
 
 // formFields lists the parameters for which each screen's form has a field. Any other parameter is an option (options.go).
 var formFields = map[string][]string{
-	"lookup":     {"keys", "key", "keyType"},
+	"lookup":     {"keys", "key", "keyType"}, // the start page also has the exceptions
 	"explain":    {"keys", "key", "keyType"},
 	"keys":       {"keyType", "contains", "states", "nodeIds", "partitions"},
 	"ok-to-stop": {"nodeIds", "hosts", "ignoreTopics", "ignoreBrokers", "ignoreQuorum", "ignorePartitionCount"},
 }
 
-func (p *page) hasField(name string) bool { return slices.Contains(formFields[p.Screen], name) }
+func (p *page) hasField(name string) bool {
+	return slices.Contains(formFields[p.Screen], name) || p.IsStart() && slices.Contains(exceptions, name)
+}
 
 // Typed returns the contents of a text field.
 func (p *page) Typed(name string) exactText {
@@ -68,27 +71,24 @@ func (p *page) checkboxes() (boxes []checkbox) {
 	return boxes
 }
 
-// maxActionBytes limits the URL of a form, which a page repeats for each cluster and option. It has room for the longest
-// valid exceptions.
-const maxActionBytes = 100 << 10
+// Action returns the URL that this page's form is submitted to.
+func (p *page) Action() string { return p.Base + withQuery(p.askedScreen(), p.query()) }
 
-// Action returns the URL that this page's form is submitted to. It includes the options for which the form has no field.
-func (p *page) Action() string { return p.actionWithout() }
-
-// ExceptionsAction is like [page.Action] for the start page's form for exceptions.
-func (p *page) ExceptionsAction() string { return p.actionWithout(exceptions...) }
-
-func (p *page) actionWithout(options ...string) string {
-	params := p.query()
-	for _, name := range p.optionNames() {
-		if !slices.Contains(options, name) && !p.hasField(name) {
-			params[name] = p.params[name]
+// HiddenFields returns the parameters of the question that the form doesn't show, and that its URL doesn't have.
+func (p *page) HiddenFields() url.Values {
+	hidden := url.Values{}
+	for name, values := range p.params {
+		isShown := p.Form != nil && p.hasField(name)
+		switch {
+		case isShown, name == "cluster", slices.Contains(positionParams, name):
+		case slices.Contains(wordLists, name):
+			hidden.Set(name, strings.Join(values, " "))
+		default:
+			hidden[name] = values
 		}
 	}
-
-	action := p.Base + withQuery(p.Screen, params)
-	if len(action) > maxActionBytes {
-		return p.Link(p.Screen)
+	if !slices.Equal(p.keys, linesOf(p.keys)) {
+		hidden.Set(exactKeysField, url.Values{"keys": p.keys}.Encode())
 	}
-	return action
+	return hidden
 }

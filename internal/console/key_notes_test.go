@@ -19,18 +19,18 @@ func lookupOf(keys ...string) string { return "lookup?" + url.Values{"keys": key
 func TestNotesNameTheKeysThatLookLikeAMistake(t *testing.T) {
 	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
 		c.get(lookupOf("GROUP", "a b", "my group", "c;d", "‘orders’")).requireText(t, http.StatusOK,
-			`"GROUP" looks like a header.`, `Each of "a b" and "c;d" looks like a list.`, `"‘orders’" has quotes.`)
+			`"GROUP" looks like a header.`, `Each of "a b" and "c;d" looks like a list.`, ` ‘orders’ has quotes.`)
 		c.get(lookupOf("a 1", "a 2", "a 3", "a 4", "a 5", "a 6", "a 7")).requireText(t, http.StatusOK, `"a 5" and 2 more looks like a list.`)
 
 		require.NotContains(t, c.get(lookupOf("my group", "eu,us", "ordres")).text(), "looks like")
 	})
 }
 
-func TestKeyWithASpaceGetsNoNoteIfKafkaCannotTellWhetherItExists(t *testing.T) {
+func TestKeyWithASpaceGetsANoteEvenIfKafkaCannotTellWhetherItExists(t *testing.T) {
 	simulate(t, consoletest.StartOutages, func(t *testing.T, c client) {
 		page := c.get(lookupOf("my group", "our group", "your group", "their group") + "&cluster=two-down")
 		for _, key := range page.findAll(`class="key">.*?<bdi>([^<]*)</bdi>.*(?:Unreachable|No coordinator)</td>`) {
-			require.NotContains(t, c.get("explain?cluster=two-down&key="+url.QueryEscape(key)).text(), "looks like")
+			require.Contains(t, c.get("explain?cluster=two-down&key="+url.QueryEscape(key)).text(), "looks like a list")
 			return
 		}
 		require.Fail(t, "one of the keys must have a coordinator that is down")
@@ -60,8 +60,8 @@ func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
 			require.Empty(t, page.flagsInAdvice(), path)
 		}
 
-		link := c.get(lookupOf("ledger-1", "ledger-2", "orders")).findAll(`href="([^"]+)">Look up the`)
-		c.get(link[0]).requireText(t, http.StatusOK, "Both transactional ids have a coordinator Checked")
+		page := c.press(c.get(lookupOf("ledger-1", "ledger-2", "orders")), "Look up the transactional ids", nil)
+		page.requireText(t, http.StatusOK, "Both transactional ids have a coordinator Checked")
 	})
 }
 

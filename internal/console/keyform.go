@@ -2,9 +2,8 @@ package console
 
 import (
 	"context"
-	"fmt"
-	"iter"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -18,64 +17,81 @@ const maxRows = 500
 
 // A keyForm holds what the user has entered on the lookup or explain page.
 type keyForm struct {
-	Text         string
-	Keys         []string
-	Count, Limit int
-	Kind         *keyKind
-	Kinds        []*keyKind
+	Keys  []string
+	Limit int
+	Kind  *keyKind
+	Kinds []*keyKind
 
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys fills the form with the keys that the user has entered, without duplicates. It returns an error if the number
-// of keys exceeds the limit. It also stores the keys in p.params[field], so that links to this page include them.
-func (f *keyForm) readKeys(p *page, field string, limit int) error {
-	given := slices.Concat(p.params["keys"], p.params["key"])
-	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
-	keys := slices.Values(given)
-	// In a POST, each line is one key. In a GET, each parameter value is one key, even if it has line breaks.
-	if p.r.Method == http.MethodPost {
-		keys = lines(f.Text)
-	}
+// exactKeysField is a hidden field with the keys of the page, if its text area can't hold them: a key from a link may be
+// blank, or have a line break.
+const exactKeysField = "exactKeys"
 
-	seen, extra := map[string]bool{}, 0
-	for key := range keys {
-		switch {
-		case seen[key]:
-		case len(f.Keys) == limit:
-			extra++
-		default:
-			seen[key], f.Keys = true, append(f.Keys, key)
+// readKeys sets p.keys to the keys in the question, without duplicates. In a link, each value is one key. In a form, each
+// line is one key, unless the user has left the text for the keys in exactKeysField as it was.
+func (p *page) readKeys() {
+	keys := slices.Concat(p.params["keys"], p.params["key"])
+	if p.r.Method == http.MethodPost {
+		exact, _ := url.ParseQuery(p.params.Get(exactKeysField)) // the page itself has encoded them
+		p.params.Del(exactKeysField)
+		if keys = linesOf(keys); slices.Equal(keys, linesOf(exact["keys"])) {
+			keys = exact["keys"]
 		}
 	}
 
-	p.params.Del("key")
-	p.params.Del("keys")
-	err := p.fill(&f.req)
-	f.Kind, p.Form = p.chosenKind(), f
-	f.Text = strings.ToValidUTF8(f.Text, "\ufffd")
-	f.Count = len(f.Keys) + extra
-	if extra > 0 {
-		p.params[field] = given
-		return &refusalError{headline: "Remove " + english.Count(extra, "line"),
-			advice: fmt.Sprintf("This page accepts at most %s. For more, use coordsvc explain or the API.", english.Count(limit, "key"))}
+	seen := map[string]bool{}
+	for _, key := range keys {
+		if !seen[key] {
+			seen[key] = true
+			p.keys = append(p.keys, key)
+		}
 	}
 
-	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys
+	p.params.Del("keys")
+	p.params.Del("key")
+	switch {
+	case p.Screen == "explain" && len(p.keys) == 1:
+		p.params["key"] = p.keys
+	case p.keys != nil: // only the lookup page takes several keys
+		p.Screen = "lookup"
+		p.params["keys"] = p.keys
+	}
+}
+
+// linesOf returns the lines of the texts that are not blank. Each line is a key, so it is not trimmed: Kafka treats
+// surrounding spaces as part of the key.
+func linesOf(texts []string) []string {
+	text := strings.TrimPrefix(strings.Join(texts, "\n"), "\ufeff")
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+}
+
+// putOn fills the form with the page's keys, and puts it on the page.
+func (f *keyForm) putOn(p *page) {
+	*f = keyForm{Keys: p.keys, Limit: min(maxRows, p.MaxKeys), Kind: p.chosenKind(), Kinds: allKinds}
+	p.Form = f
 	p.Summary = f.summary()
+}
+
+func (f *keyForm) read(p *page) error {
+	f.putOn(p)
+	if extra := len(f.Keys) - f.Limit; extra > 0 {
+		advice := "This page accepts at most " + english.Count(f.Limit, "key") + ". For more, use coordsvc explain or the API."
+		return &refusalError{"Remove " + english.Count(extra, "line"), advice, "keys"}
+	}
+
+	err := p.fill(&f.req, "keys", "key")
+	f.req.Keys = f.Keys
+	f.req.KeyType = f.Kind.Type
+	f.req.Explain = true
 	return err
 }
 
-// lines returns the lines of text that are not blank. Each line is a key, so it is not trimmed: Kafka treats surrounding
-// spaces as part of the key.
-func lines(text string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), func(r rune) bool { return r == '\n' || r == '\r' }) {
-			if strings.TrimSpace(line) != "" && !yield(line) {
-				return
-			}
-		}
-	}
+// Text returns the contents of the text area.
+func (f *keyForm) Text() exactText {
+	return exact(strings.ToValidUTF8(strings.Join(f.Keys, "\n"), "\ufffd"))
 }
 
 func (f *keyForm) summary() string {
@@ -95,16 +111,13 @@ const maxCommandBytes = 100 << 10
 
 // lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to buildAnswer.
 func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coordsvcv1.CoordinatorResult) *answer) *answer {
-	resp, err := p.api.FindCoordinators(ctx, &f.req)
+	resp, err := call(ctx, p, p.api.FindCoordinators, &f.req)
 	if err != nil {
 		return p.lookupFailure(err, f.Kind, f.Keys)
 	}
 	a := buildAnswer(resp.GetResults())
-	if warning := resp.GetWarning(); warning != "" {
-		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results may be wrong.", Text: sentence(warning)})
-	}
-	a.Notices = append(a.Notices, f.keyNotes(p, resp.GetResults())...)
-	if len(f.Text) <= maxCommandBytes {
+	a.Notices = append(a.Notices, f.keyNotes(resp.GetResults())...)
+	if len(f.Text()) <= maxCommandBytes {
 		body, _ := apicodec.MarshalJSON(&f.req) // can't fail, because the lookup has validated the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
 		a.Copies = &copies{"explain", p.explainCommand(f.Kind, f.Keys, resp.GetResults()), curl, resp}

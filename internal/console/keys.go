@@ -3,11 +3,10 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"net/url"
 	"strconv"
 
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -95,7 +94,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 
 	if size := s.req.GetPageSize(); size < 0 || size > largestPage {
-		return nil, &refusalError{headline: "coordsvc cannot list these " + plural, advice: fmt.Sprintf("page_size: is %d; want 1 to %d.", size, largestPage)}
+		return nil, &refusalError{headline: "coordsvc cannot list these " + plural, advice: "The page size must be between 1 and " + english.Number(largestPage) + "."}
 	}
 
 	current, err := s.readPage(ctx, p, s.page)
@@ -105,14 +104,14 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {
 			if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {
-				return nil, &refusalError{headline: "There is no broker " + decimal(node), advice: hint}
+				return nil, &refusalError{headline: "There is no broker " + decimal(node), advice: hint, field: "nodeIds"}
 			}
 		}
-		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
+		return p.failureAbout(err, "coordsvc cannot list these "+plural), nil
 	}
 
 	resp := current.resp
-	a := &answer{Headline: plainHeadline(s.count(resp) + cmp.Or(s.selection(), p.In())), Unchecked: p.unchecked(resp.GetGaps())}
+	a := &answer{Headline: plainHeadline(s.count(resp) + cmp.Or(s.selection(), p.In()))}
 	if resp.GetIncomplete() {
 		a.Tone = warn
 	}
@@ -121,7 +120,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return a, nil
 	}
 
-	a.Keys = &keyList{Kind: s.Kind, Pager: s.newPager(p, current)}
+	a.Keys = &keyList{Kind: s.Kind, Pager: s.newPager(current)}
 	if a.Keys.Pager != nil {
 		a.Cause = a.Keys.Pager.Position + ", sorted by name."
 	}
@@ -144,42 +143,18 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 	}
 }
 
-func (s *keysScreen) query(p *page, token string) url.Values {
-	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", cmp.Or(s.req.GetPageSize(), largestPage))
-	params["states"] = s.req.GetStates()
-	if s.req.GetContains() != "" {
-		params.Set("contains", s.req.GetContains())
-	}
-	if token != "" {
-		params.Set("pageToken", token)
-	}
-	return params
-}
-
 func (s *keysScreen) copies(p *page, current *keyPage) *copies {
-	flags := s.Kind.flags()
-	for _, node := range s.req.GetNodeIds() {
-		flags = append(flags, "--broker", decimal(node))
-	}
-	for _, index := range s.req.GetPartitions() {
-		flags = append(flags, "--partition", decimal(index))
-	}
-	if s.req.GetContains() != "" {
-		flags = append(flags, "--contains="+s.req.GetContains())
-	}
-	for _, state := range s.req.GetStates() {
-		flags = append(flags, "--state="+state)
-	}
-	c := &copies{name: "keys", command: p.command("keys", nil, flags...), resp: (*coordsvcv1.ListKeysResponse)(nil)}
-	if current.joined { // no single call returns this page
-		return c
+	req := proto.CloneOf(&s.req)
+	req.PageToken = current.token
+	req.PageSize = cmp.Or(req.GetPageSize(), largestPage)
+	if current.of > 1 {
+		req.PageSize = int32(s.rows)
 	}
 
-	params := s.query(p, current.token)
-	if current.of > 1 {
-		params.Set("pageSize", strconv.Itoa(s.rows))
+	c := p.copies("keys", "/v1/keys", req, current.resp)
+	if current.joined { // no single call returns this page
+		c.curl = ""
+		c.resp = (*coordsvcv1.ListKeysResponse)(nil)
 	}
-	c.curl = p.curl("/v1/keys", params)
-	c.resp = current.resp
 	return c
 }

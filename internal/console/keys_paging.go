@@ -3,8 +3,10 @@ package console
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,10 +28,10 @@ type keyPage struct {
 	joined     bool                         // the names are so long that the page took several calls
 }
 
-// A pager holds the page number and the links that are shown above and below a list with several pages.
+// A pager holds the page number and the controls that are shown above and below a list with several pages.
 type pager struct {
 	Position string
-	Links    []link
+	Controls []*control
 }
 
 // readPage returns the page with the given number, or the last page if the list is shorter.
@@ -84,7 +86,7 @@ func (s *keysScreen) walk(ctx context.Context, p *page, token string, limit int,
 		req := proto.CloneOf(&s.req)
 		req.PageToken = token
 		req.PageSize = int32(min(limit-count, largestPage))
-		resp, err := p.api.ListKeys(ctx, req)
+		resp, err := call(ctx, p, p.api.ListKeys, req)
 		if err != nil {
 			return "", 0, err
 		}
@@ -104,33 +106,30 @@ func (s *keysScreen) walk(ctx context.Context, p *page, token string, limit int,
 func (s *keysScreen) pagesFor(keys int) int { return max(1, (keys+s.rows-1)/s.rows) }
 
 // newPager returns the pager for a page, or nil if that page has the whole list.
-func (s *keysScreen) newPager(p *page, current *keyPage) *pager {
+func (s *keysScreen) newPager(current *keyPage) *pager {
 	start := s.req.GetPageToken()
 	if current.of == 1 && start == "" {
 		return nil
 	}
 
-	linkTo := func(text, token string, number int) link {
-		params := s.query(p, token)
-		params["pageSize"] = p.params["pageSize"] // only if the user has set it
-		params.Set("page", strconv.Itoa(number))
-		return link{text, p.link("keys", params)}
+	turnTo := func(text string, number int) *control {
+		return replacing(text, url.Values{"page": {strconv.Itoa(number)}, "pageToken": strings.Fields(start)})
 	}
 	pages := &pager{Position: fmt.Sprintf("Page %s of %s", english.Number(current.number), english.Number(current.of))}
 	if start != "" {
 		pages.Position += " after the page token"
 	}
 	if current.number > 2 || start != "" {
-		pages.Links = append(pages.Links, linkTo("First page", "", 1))
+		pages.Controls = append(pages.Controls, &control{Text: "First page"})
 	}
 	if current.number > 1 {
-		pages.Links = append(pages.Links, linkTo("Previous page", start, current.number-1))
+		pages.Controls = append(pages.Controls, turnTo("Previous page", current.number-1))
 	}
 	if current.number < current.of {
-		pages.Links = append(pages.Links, linkTo("Next page", start, current.number+1))
+		pages.Controls = append(pages.Controls, turnTo("Next page", current.number+1))
 	}
 	if current.number+1 < current.of {
-		pages.Links = append(pages.Links, linkTo("Last page", start, current.of))
+		pages.Controls = append(pages.Controls, turnTo("Last page", current.of))
 	}
 	return pages
 }

@@ -22,13 +22,13 @@ func numberedNames(format string, count int) (names []string) {
 
 func (r reply) listedKeys() []string { return r.findAll(`class="key">.*?<bdi>(.*?)<`) }
 
-// turn follows a paging link, which must be both above and below the table.
+// turn clicks a paging control, which must be both above and below the table.
 func (c client) turn(page reply, text string) reply {
 	c.t.Helper()
-	links := page.findAll(`href="([^"]+)">` + text)
-	require.Len(c.t, links, 2, text)
-	require.Equal(c.t, links[0], links[1])
-	return c.get(links[0])
+	changes := page.findAll(`value="([^"]*)">` + text)
+	require.Len(c.t, changes, 2, text)
+	require.Equal(c.t, changes[0], changes[1])
+	return c.press(page, text, nil)
 }
 
 func TestKeysHaveNumberedPagesOfTheRequestedSize(t *testing.T) {

@@ -36,6 +36,15 @@ func shortName(text string) *name {
 	return n
 }
 
+// quoted puts a name in quotation marks, which show where it ends, unless it begins or ends with such a mark itself.
+func quoted(text string) string {
+	shown := shortName(text).String()
+	if keytext.Unquoted(text) != text {
+		return shown
+	}
+	return `"` + shown + `"`
+}
+
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
 // Plain returns the name unchanged, or "" if the name has an invisible character or a leading or trailing space. The page

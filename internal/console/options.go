@@ -2,7 +2,6 @@ package console
 
 import (
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,9 +15,7 @@ import (
 type option struct {
 	Text   string
 	Remark string // why the option has no effect, on this page or on the pages that it links to
-	// RemoveURL leads to this page without the option. If Submits is set, the page's form must be submitted to that URL.
-	RemoveURL string
-	Submits   bool
+	Remove *control
 }
 
 var (
@@ -86,7 +83,7 @@ func (p *page) Options() (options []option) {
 	_, fit := p.lasting()
 	names := p.optionNames()
 	for _, name := range names[:min(len(names), maxOptions)] {
-		o := option{Text: english.Capitalized(p.describeOption(name))}
+		o := option{Text: english.Capitalized(p.describeOption(name)), Remove: replacing("Remove", url.Values{name: nil})}
 		if o.Text == "" {
 			o.Text = shortName(name + "=" + string(p.Typed(name))).String()
 		}
@@ -97,16 +94,6 @@ func (p *page) Options() (options []option) {
 			o.Remark = "too long for links to other pages"
 		case name == "timeout" && p.timeoutCapped:
 			o.Remark = "the service limits it to " + p.Timeout()
-		}
-
-		if p.r.Method != http.MethodPost {
-			rest := maps.Clone(p.params)
-			rest.Del(name)
-			rest.Del("page")
-			rest.Del("pageToken")
-			o.RemoveURL = p.Base + withQuery(p.Screen, rest)
-		} else if p.Form != nil && !p.hasField(name) {
-			o.RemoveURL, o.Submits = p.actionWithout(name), true
 		}
 		options = append(options, o)
 	}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/suggestions"
 )
 
 // A page holds the state of one HTTP request to the console. The templates use its exported fields and methods.
@@ -38,15 +36,17 @@ type page struct {
 	w        http.ResponseWriter
 	r        *http.Request // its context carries the caller's credentials
 	params   url.Values
+	keys     []string // the keys in the question, if the screen takes any
 	unused   []string // the options that this page only passes on
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
-	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls; for the start page, see withBrokers
+	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls, except on the start page
+	remarks  remarks
 
 	pending     string // the parameters of a POST, as a query string
 	pendingLost bool   // the form was too large to be read without credentials
 
-	staleSession  bool // the session's token was refused, but the Authorization header was accepted
+	staleSession  bool // the token in the session cookies is not valid
 	timeoutCapped bool // the user has asked for more than MaxTimeout
 }
 
@@ -105,6 +105,7 @@ func (p *page) open() (screen, error) {
 	}
 	entry, ok := screens[p.Screen]
 	if !ok {
+		p.params = p.only(lastingOptions...)
 		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop, partitions and keys")
 	}
 
@@ -118,15 +119,15 @@ func (p *page) open() (screen, error) {
 		s := new(startScreen)
 		return s, cmp.Or(paramsErr, s.read(p))
 	}
-	p.brokers, err = p.listBrokers()
+	p.brokers, err = p.listBrokers(p.r.Context())
 	s := entry.new()
 	return s, cmp.Or(paramsErr, err, s.read(p))
 }
 
 // listBrokers lists the cluster's brokers. It doesn't ask for their health, because the screens that show health make
 // their own call for it.
-func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
-	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
+func (p *page) listBrokers(ctx context.Context) (*coordsvcv1.ListBrokersResponse, error) {
+	return p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
 // slowAfter is how long a page waits for its API calls before it sends the top bar and the form ahead of the result. It is
@@ -169,25 +170,11 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 		a.Checked, a.Millis = began.UTC(), max(1, int(time.Since(began).Milliseconds()))
 	}
 
-	if tookLong := time.Since(began) > timeout/2; tookLong && !p.Long {
+	if tookLong := time.Since(began) > timeout/2; tookLong {
 		a.WaitLonger = p.waitLonger()
 	}
-	if a.Copies != nil {
-		p.addSuggestions(a, suggestions.Of(a.Copies.resp))
-	}
-	a.Exception = p.exceptionLink(a.summary.GetSuggestions())
+	p.addRemarks(a)
 	return a
-}
-
-// waitLonger returns a link to this page with a longer timeout, or nil if the timeout is already the longest.
-func (p *page) waitLonger() *link {
-	longer := min(max(4*p.timeout, p.DefaultTimeout), p.MaxTimeout)
-	if longer <= p.timeout {
-		return nil
-	}
-	params := maps.Clone(p.params)
-	params.Set("timeout", longer.String())
-	return &link{"Check with a timeout of " + formatDuration(longer), p.link(p.Screen, params)}
 }
 
 func (p *page) fail(err error) { p.write(p.failure(err)) }

@@ -2,14 +2,13 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -18,11 +17,18 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // maxLinkBytes is the longest URL that proxies and chat programs can be expected to accept.
 const maxLinkBytes = 4 << 10
+
+var (
+	numberLists = []string{"nodeIds", "ignoreBrokers", "partitions"}
+	// wordLists are the parameters that may have several values in one, such as nodeIds=1,4.
+	wordLists = append([]string{"hosts", "ignoreTopics"}, numberLists...)
+)
 
 // readParams reads the query, and the form of a POST.
 func (p *page) readParams() (err error) {
@@ -38,27 +44,39 @@ func (p *page) readParams() (err error) {
 	}
 
 	if p.params, err = url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")); err != nil {
-		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
+		err = status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
+	}
+	if p.r.Method == http.MethodPost {
+		p.applyChanges()
+		p.params.Del(resendParam)
+	}
+	err = cmp.Or(err, p.normalizeNames())
+	if p.hasField("keys") {
+		p.readKeys()
 	}
 
-	err = p.normalizeNames()
-	if p.r.Method == http.MethodPost && strings.TrimSpace(strings.Join(p.params["keys"], "")) == "" {
-		p.params.Del("keys") // a blank form asks for the start page
-	}
-
-	numberLists := []string{"nodeIds", "ignoreBrokers", "partitions"}
-	for _, name := range append(numberLists, "hosts", "ignoreTopics") { // accept lists such as nodeIds=1,4
+	for _, name := range wordLists {
 		p.params[name] = splitWords(p.params[name])
 		if len(p.params[name]) == 0 {
 			p.params.Del(name)
 		}
 	}
 	for _, name := range numberLists {
-		if len(p.params[name]) > maxNumbers {
-			err = status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
-		}
+		err = cmp.Or(err, checkNumbers(name, p.params[name]))
 	}
 	return err
+}
+
+func checkNumbers(field string, words []string) error {
+	if len(words) > maxNumbers {
+		return &refusalError{"The list is too long", "Enter at most " + english.Count(maxNumbers, "number") + ".", field}
+	}
+	for _, word := range words {
+		if _, err := strconv.ParseInt(word, 10, 32); err != nil {
+			return &refusalError{quoted(word) + " is not a valid number", "Enter whole numbers, separated by commas.", field}
+		}
+	}
+	return nil
 }
 
 // normalizeNames gives each parameter the name that the forms use: node_ids and nodeIds[0] both become nodeIds. It
@@ -97,8 +115,14 @@ func fieldOf(req request, name string) protoreflect.FieldDescriptor {
 	return cmp.Or(fields.ByJSONName(name), fields.ByName(protoreflect.Name(name)))
 }
 
-// only returns the parameter with this name, without the others.
-func (p *page) only(name string) url.Values { return url.Values{name: p.params[name]} }
+// only returns the parameters with these names, without the others.
+func (p *page) only(names ...string) url.Values {
+	params := url.Values{}
+	for _, name := range names {
+		params[name] = p.params[name]
+	}
+	return params
+}
 
 // maxNumbers limits how many broker ids or partition numbers one parameter may list.
 const maxNumbers = 1000
@@ -145,26 +169,6 @@ func (p *page) skips(req request, name string) bool {
 	// The start page and a lookup share their URL and their form, so each of them gets the other's options.
 	isShared := name == "nodeIds" || name == "hosts" || slices.Contains(fixedFields, name)
 	return isShared && p.Screen == "lookup" || slices.Contains(lastingOptions, name)
-}
-
-// withExtraSecond returns a context that ends one second later than ctx. The service uses that second to double-check a
-// "safe to stop" or "healthy" result. To keep the second free for this check, callers must also set the request's Timeout
-// field with [verdictTimeout], which makes the service end its other work by the deadline of ctx.
-func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
-	deadline, _ := ctx.Deadline()
-	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
-}
-
-// verdictTimeout returns the timeout for an OkToStop, IsWhole or ListPartitions request: req's own timeout, or else the
-// time until ctx's deadline. Pass the original context, not the one from [page.withExtraSecond], because the timeout must
-// not include the extra second.
-func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
-	if given := req.GetTimeout(); given != nil {
-		return given
-	}
-
-	deadline, _ := ctx.Deadline()
-	return durationpb.New(max(time.Until(deadline), time.Millisecond))
 }
 
 // Self returns the link to this page.

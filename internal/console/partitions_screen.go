@@ -28,10 +28,7 @@ func (s *partitionsScreen) read(p *page) error {
 }
 
 func (s *partitionsScreen) answer(ctx context.Context, p *page) (*answer, error) {
-	s.req.Timeout = verdictTimeout(ctx, &s.req)
-	longer, cancel := p.withExtraSecond(ctx)
-	defer cancel()
-	resp, err := p.api.ListPartitions(longer, &s.req)
+	resp, err := check(ctx, p, p.api.ListPartitions, &s.req)
 	if err != nil {
 		return nil, err
 	}
@@ -40,10 +37,8 @@ func (s *partitionsScreen) answer(ctx context.Context, p *page) (*answer, error)
 	a := &answer{
 		Partitions: &partitionList{Choices: s.choices(p), Tables: partitionTables(p, all)},
 		Notices:    slices.Concat(problemsOf(all), cutOffNotices(resp.GetBrokerHealth())),
-		Unchecked:  p.unchecked(resp.GetGaps()),
-		Copies:     s.copies(p, resp),
+		Copies:     p.copies("partitions", "/v1/partitions", &s.req, resp),
 	}
-	a.addWarnings(resp.GetWarnings())
 	if len(all) == 0 {
 		s.explainEmptyList(a, resp)
 	} else {
@@ -52,7 +47,7 @@ func (s *partitionsScreen) answer(ctx context.Context, p *page) (*answer, error)
 	if resp.GetIncomplete() {
 		a.Cause = strings.TrimSpace(a.Cause + " The key counts are incomplete.")
 	}
-	if resp.GetIncomplete() || len(a.Notices) > 0 {
+	if resp.GetIncomplete() || len(a.Notices)+len(resp.GetWarnings()) > 0 {
 		a.Tone = cmp.Or(a.Tone, warn)
 	}
 	return a, nil
@@ -112,19 +107,6 @@ func (s *partitionsScreen) choices(p *page) []choice {
 		list = append(list, choice{link{text, p.Link("partitions", "keyType", kind.Type, "nodeIds", s.req.GetNodeIds())}, s.kind == kind})
 	}
 	return list
-}
-
-func (s *partitionsScreen) copies(p *page, resp *coordsvcv1.ListPartitionsResponse) *copies {
-	var flags []string
-	params := p.query("nodeIds", s.req.GetNodeIds())
-	if s.kind != nil {
-		flags = []string{"--type", strings.ToLower(s.kind.Type.String())} // this command's default is all types, not groups
-		params.Set("keyType", s.kind.Type.String())
-	}
-	for _, node := range s.req.GetNodeIds() {
-		flags = append(flags, "--broker", decimal(node))
-	}
-	return &copies{"partitions", p.command("partitions", nil, flags...), p.curl("/v1/partitions", params), resp}
 }
 
 // problemsOf returns one notice for each distinct problem and warning of the partitions, worst first.

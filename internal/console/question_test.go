@@ -51,31 +51,28 @@ func TestEveryPageShowsExceptionsAndPassesThemOn(t *testing.T) {
 		page := c.get(path + "cluster=staging&ignoreTopics=a,b")
 		page.requireText(t, http.StatusOK, "Ignoring topics a and b")
 
-		var without []string
-		for _, link := range page.findAll(`(?:href|action)="((?:lookup|explain|brokers|ok-to-stop|keys|partitions)[^"]*)"`) {
-			if !strings.Contains(link, "cluster=staging") {
-				require.NotContains(t, link, "ignoreTopics", "an exception must not reach another cluster")
-			} else if !strings.Contains(link, "ignoreTopics=a&ignoreTopics=b") {
-				without = append(without, link)
-			}
+		for _, link := range page.findAll(`href="((?:lookup|explain|brokers|ok-to-stop|keys|partitions)[^"]*)"`) {
+			require.Contains(t, link, "cluster=staging&ignoreTopics=a&ignoreTopics=b", path)
 		}
-		remove := page.findAll(`href="([^"]*)" aria-label="Remove: `)
-		formWithField := page.findAll(`action="([^"]*)"[^>]*>(?s:(?:[^<]|<[^/]|</[^f]|</fi)*)name="ignoreTopics"`)
-		require.ElementsMatch(t, append(formWithField, remove...), without, path)
-		require.NotContains(t, c.get(remove[0]).text(), "Ignoring", path)
+		require.Contains(t, c.press(page, "Check again", nil).text(), "Ignoring topics a and b", path)
+		require.NotContains(t, c.press(page, "Remove: Ignoring topics a and b", nil).text(), "Ignoring", path)
+		require.NotContains(t, c.press(page, "prod-eu", nil).text(), "Ignoring", "an exception must not reach another cluster")
 	}
 }
 
 func TestExceptionsStayInTheirCluster(t *testing.T) {
 	c := startAsOnCall(t)
-	require.Contains(t, c.get("brokers?ignoreBrokers=3").findAll(`href="([^"]*)"`), "brokers?cluster=staging&ignoreBrokers=3", "no cluster is chosen yet")
+	noClusterYet := c.get("brokers?ignoreBrokers=3")
+	c.press(noClusterYet, "staging", nil).requireText(t, http.StatusOK, "Cluster staging", "Ignoring broker 3")
 
 	longList := c.post("lookup?cluster=staging&ignoreBrokers=3", url.Values{"keys": {strings.Join(democluster.Names(500), "\n")}})
-	require.Contains(t, longList.findAll(`formaction="([^"]*)"`), "lookup?cluster=prod-us")
-
 	longException := c.post("ok-to-stop?cluster=staging", url.Values{"nodeIds": {"2"}, "ignoreTopics": {manyTopics()}})
-	require.Contains(t, longException.findAll(`href="([^"]*)"`), "ok-to-stop?cluster=prod-us&nodeIds=2")
-	require.Empty(t, longException.findAll(`formaction="([^"]*)"`))
+	for page, want := range map[*reply]string{&longList: "500 of 500", &longException: "to stop broker 2"} {
+		require.Contains(t, page.text(), "Ignoring")
+		switched := c.press(*page, "prod-us", nil)
+		switched.requireText(t, http.StatusOK, "Cluster prod-us", want)
+		require.NotContains(t, switched.text(), "Ignoring")
+	}
 }
 
 // manyTopics returns a list of topics that is too long for a link.
@@ -117,7 +114,7 @@ func TestLongListIsNeverCached(t *testing.T) {
 	page := c.post("lookup?cluster=prod-eu", url.Values{"keys": {strings.Join(democluster.Names(500), "\n")}})
 	page.requireText(t, http.StatusOK, "too long to fit in a URL")
 	require.Equal(t, "no-store", page.header.Get("Cache-Control"))
-	c.get(page.findAll(`data-resend-url="([^"]*)"`)[0]).requireText(t, http.StatusOK, "This link doesn't contain the question")
+	c.get(page.findAll(`data-address="([^"]*)"`)[0]).requireText(t, http.StatusOK, "This link doesn't contain the question")
 }
 
 func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
@@ -146,8 +143,7 @@ func TestStartPageWithLongExceptionsChecksAgain(t *testing.T) {
 		page := c.post("lookup?cluster=staging", url.Values{"ignoreTopics": {manyTopics()}})
 		page.requireText(t, http.StatusOK, "Ignoring 50 topics", "too long to fit in a URL")
 
-		action := page.findAll(`id="question" method="post" action="([^"#]*)`)[0]
-		c.post(action, url.Values{"keys": {""}, "keyType": {"GROUP"}}).requireText(t, http.StatusOK, "is healthy", "Ignoring 50 topics")
+		c.press(page, "Check again", nil).requireText(t, http.StatusOK, "is healthy", "Ignoring 50 topics")
 	})
 }
 
@@ -179,4 +175,16 @@ func TestPageSaysThatItLimitsATimeout(t *testing.T) {
 	c := startAsOnCall(t)
 	c.get("keys?cluster=staging&timeout=1h").requireText(t, http.StatusOK, "Waiting up to 1h (the service limits it to ")
 	c.get("keys?cluster=staging&timeout=20s").requireText(t, http.StatusOK, "Waiting up to 20s Remove")
+}
+
+func TestCheckAgainKeepsKeysThatATextAreaCannotHold(t *testing.T) {
+	c := startAsOnCall(t)
+	for _, path := range []string{"explain?key=a%0Ab", "explain?key=", "explain?key=+", "lookup?keys=a%0D%0Ab&keys=&keys=c"} {
+		page := c.get(path + "&cluster=staging")
+		const asked = `"key":"(.*?)"`
+		require.Equal(t, page.findAll(asked), c.press(page, "Check again", nil).findAll(asked), path)
+
+		edited := c.press(page, "Check again", url.Values{"keys": {"orders"}, "key": nil})
+		require.Equal(t, []string{"orders"}, edited.findAll(asked), path)
+	}
 }

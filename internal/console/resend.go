@@ -15,6 +15,7 @@ import (
 //     the browser is told to send the same body to the screen, which unpacks it.
 //   - If the page is the response to the POST, console.js keeps the form in the tab's history, under a URL with resendParam.
 //     When the user returns to that URL, the script submits the form again. So the browser never has to cache the page.
+//     That also holds for a sign-in form with a pending form in it.
 const (
 	pendingField = "pending"
 	resendParam  = "resend"
@@ -63,10 +64,14 @@ func (p *page) Pending() exactText {
 // PendingLost reports whether the user has submitted a form that is too large to survive a sign-in.
 func (p *page) PendingLost() bool { return p.pendingLost || len(p.pending) > maxPendingBytes }
 
-// ResendURL returns the URL under which console.js keeps the submitted form, or "" if there is no such form.
-func (p *page) ResendURL() string {
-	if p.r.Method != http.MethodPost || p.Form == nil {
+// Address returns the URL under which console.js puts the response to a POST into the history, or "" for another request.
+func (p *page) Address() string {
+	switch {
+	case p.r.Method != http.MethodPost:
 		return ""
+	case p.pending == "": // a sign-in has failed
+		return p.Base + p.Next()
+	default:
+		return p.Link(p.askedScreen(), resendParam, true)
 	}
-	return p.Link(p.Screen, resendParam, true)
 }

@@ -85,7 +85,7 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},
 		{"lookup?keys=k", strings.Replace(results(`"finding":"UNREACHABLE"`), `"key"`, `"warning":"Broker 1 is dead.","key"`, 1),
-			[]string{"A coordinator is unreachable. Broker 1 is dead. Click one of its keys to find out why."}},
+			[]string{"A coordinator is unreachable. Broker 1 is dead."}},
 		{"keys", `"incomplete":true,"totalSize":15`, []string{"At least 15 groups"}},
 		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"totals":[{"nodeId":1,"groups":{"count":15}}]`,
 			[]string{"1 of 2 brokers is up", "could not count", "≥ 15", "2 address unknown", "Two share one. Fix it.", "Broker 2 is down."}},
@@ -178,4 +178,39 @@ func TestURLInAMessageBecomesALinkOnlyIfItPointsToTheManual(t *testing.T) {
 	page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
 	page.requireText(t, http.StatusOK, "Why S"+cause[1:])
 	require.Equal(t, []string{manual}, page.findAll(`href="(http[^"]+)`))
+}
+
+func (s scriptedAPI) IsWhole(context.Context, *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	resp := new(coordsvcv1.IsWholeResponse)
+	return resp, s.fill(resp)
+}
+
+func (s scriptedAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+	resp := new(coordsvcv1.OkToStopResponse)
+	return resp, s.fill(resp)
+}
+
+// A stoppingAPI is a scriptedAPI for which every question is about broker 1.
+type stoppingAPI struct{ scriptedAPI }
+
+func (stoppingAPI) ReadQuery(_ string, req proto.Message) error {
+	if stop, ok := req.(*coordsvcv1.OkToStopRequest); ok {
+		stop.NodeIds = []int32{1}
+	}
+	return nil
+}
+
+func TestEveryScreenShowsEachGapAndWarningOnce(t *testing.T) {
+	const gaps = `"gaps":[{"fact":"the first fact","cause":"a cause"}]`
+	const result = `{"key":"k","warning":"A warning.","explanation":{"finding":"SERVING",` + gaps + `}}`
+	api := stoppingAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}],"warnings":["A warning."],"results":[` + result + `,` + result + `],` + gaps + `}`}}
+	handler := console.New(api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, Logger: slog.Default()})
+
+	for _, path := range []string{"lookup", "lookup?keys=k", "explain?key=k", "brokers", "ok-to-stop", "partitions", "keys"} {
+		text := reply{html: record(handler, "/console/"+path).withoutCopies()}.text()
+		require.Equal(t, 1, strings.Count(text, "Could not check: the first fact Why A cause."), path)
+		if path != "keys" { // ListKeys has no warnings
+			require.Equal(t, 1, strings.Count(text, "A warning."), path)
+		}
+	}
 }

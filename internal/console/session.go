@@ -52,6 +52,7 @@ func authorization(r *http.Request) []string {
 // uses that header for its other calls too.
 func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 	all, err := p.api.ListClusters(p.r.Context(), &coordsvcv1.ListClustersRequest{})
+	p.staleSession = status.Code(err) == codes.Unauthenticated
 	header := p.r.Header.Values("Authorization")
 	if err == nil || sessionToken(p.r) == "" || header == nil {
 		return all, err
@@ -65,8 +66,8 @@ func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 	return all, nil
 }
 
-// SignedIn reports whether the browser has a valid session.
-func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" && !p.staleSession }
+// SignedIn reports whether the browser has a session, even if the policy allows its caller nothing.
+func (p *page) SignedIn() bool { return sessionToken(p.r) != "" && !p.staleSession }
 
 // setSession stores token in the session cookies, or deletes them if token is empty. The cookies set no Path, so the
 // browser scopes them to this request's directory: /console, preceded by any prefix that a proxy adds.
@@ -118,8 +119,7 @@ func (p *page) signIn() {
 		return
 	}
 
-	screen, _, _ := strings.Cut(p.Next(), "?")
-	p.w.Header().Set("Location", p.Base+screen)
+	p.w.Header().Set("Location", p.Base+p.askedScreen())
 	p.w.WriteHeader(http.StatusTemporaryRedirect) // makes the browser repeat the POST
 }
 
@@ -152,4 +152,10 @@ func (p *page) Next() string {
 		return screen
 	}
 	return screen + "?" + query
+}
+
+// askedScreen returns the screen that the user has asked for, or the start page if there is no such screen.
+func (p *page) askedScreen() string {
+	screen, _, _ := strings.Cut(p.Next(), "?")
+	return screen
 }

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/status"
-
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
@@ -25,8 +23,6 @@ type overview struct {
 	// IsSample means that no rebalancing group was found, so Groups just shows a few of the cluster's groups.
 	IsSample bool
 	Links    []link
-
-	gaps []*coordsvcv1.Gap
 }
 
 type brokerTile struct {
@@ -57,10 +53,13 @@ var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "A
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
-	counts, gaps := p.countGroups(ctx)
+	// Ask only about groups. A request for all key types would also check whether each broker is safe to stop, which this
+	// page doesn't need.
+	counts := callFor(ctx, p, "how many groups each broker coordinates", p.api.ListPartitions,
+		&coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName(), KeyType: groups.Type})
 	all := partitions(counts.GetPartitions())
 	chart := newPartitionChart(all, p.Link("partitions", "keyType", groups.Type))
-	o := &overview{Partitions: chart, Links: []link{{"All groups", p.Link("keys")}}, gaps: gaps}
+	o := &overview{Partitions: chart, Links: []link{{"All groups", p.Link("keys")}}}
 	tiles := p.brokerTiles(counts, whole)
 	for _, tile := range tiles {
 		if len(tiles) > maxFewBrokers && tile.State == stateUp {
@@ -71,16 +70,13 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 	}
 
 	var rebalancing *coordsvcv1.ListKeysResponse
-	if counts != nil && ctx.Err() == nil && all.keys() <= maxListedTwice {
+	if counts != nil && all.keys() <= maxListedTwice {
 		req := &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), States: rebalancingStates, PageSize: shownRebalancing}
-		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page shows a link to this list instead
+		rebalancing = callFor(ctx, p, "which groups are rebalancing", p.api.ListKeys, req)
 	}
-	if rebalancing != nil {
-		// In an outage, "No group is rebalancing" would sound like good news, so it is left out.
-		if rebalancing.GetTotalSize() > 0 || !whole.GetOutage() {
-			o.addRebalancing(p, rebalancing)
-		}
-		o.gaps = append(o.gaps, rebalancing.GetGaps()...)
+	// In an outage, "No group is rebalancing" would sound like good news, so it is left out.
+	if rebalancing != nil && (rebalancing.GetTotalSize() > 0 || !whole.GetOutage()) {
+		o.addRebalancing(p, rebalancing)
 	}
 	if rebalancing == nil || rebalancing.GetNextPageToken() != "" {
 		params := p.query()
@@ -89,28 +85,11 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 	}
 	if rebalancing != nil && o.Groups == nil && whole.GetWhole() && all.keys() > 0 && all.keys() <= maxSampled {
 		// Ignore an error, because the page is complete without these examples.
-		sample, _ := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), PageSize: shownSample})
+		sample, _ := call(ctx, p, p.api.ListKeys, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), PageSize: shownSample})
 		o.addGroups(p, sample)
 		o.IsSample = o.Groups != nil
 	}
 	return o
-}
-
-// countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a Gap
-// that says why the counts are missing.
-func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
-	const fact = "how many groups each broker coordinates"
-	if ctx.Err() != nil {
-		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: "Kafka responded too slowly, so the page ran out of time"}}
-	}
-
-	// Ask only about groups. A request for all key types would also check whether each broker is safe to stop, which this
-	// page doesn't need.
-	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName(), KeyType: groups.Type})
-	if err != nil {
-		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: status.Convert(err).Message()}}
-	}
-	return resp, resp.GetGaps()
 }
 
 // brokerTiles returns a tile for each broker, including those that are down. groupCounts is nil if the groups could not be

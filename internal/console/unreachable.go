@@ -56,7 +56,7 @@ type addressRow struct {
 // addAddresses adds a list of the broker addresses to the page's result, each with its last error. It is used when a call
 // got no response from Kafka. If no broker is reachable, it also replaces the headline and the cause.
 func (p *page) addAddresses(a *answer) *answer {
-	now, err := p.listBrokers()
+	now, err := p.listBrokers(p.r.Context())
 	if err != nil {
 		now = p.brokers
 	}
@@ -85,8 +85,8 @@ func (p *page) addAddresses(a *answer) *answer {
 		Text:    "Add --command-config if the brokers need TLS or a login. If the command works, the problem is between coordsvc and Kafka.",
 		Command: shell.Line("coordsvc", "brokers", "--kafka-brokers", strings.Join(addrs[:min(len(addrs), maxNamedBrokers)], ",")),
 	}
-	a.Copies = p.brokerCopies(now)
-	a.LinksLabel, a.Links = "Other clusters are reachable:", p.otherClusters("")
+	a.Copies = p.copies("brokers", "/v1/brokers", &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}, now)
+	a.LinksLabel, a.Controls = "Other clusters are reachable:", p.otherClusters("")
 	return a
 }
 

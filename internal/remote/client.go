@@ -14,15 +14,14 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
@@ -107,7 +106,7 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 	target, body := c.base.JoinPath(path), []byte(nil)
 	var err error
 	if method == http.MethodGet {
-		target.RawQuery = queryOf(req).Encode()
+		target.RawQuery = apicodec.Query(req).Encode()
 	} else if body, err = protojson.Marshal(req); err != nil {
 		return nil, err
 	}
@@ -126,33 +125,6 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	return request, nil
-}
-
-// queryOf encodes req as URL query parameters. It leaves out unset fields, because an older service rejects parameters
-// that it doesn't know. A newer option then causes an error only if the user actually gave it.
-func queryOf(req proto.Message) url.Values {
-	query := url.Values{}
-	for field, value := range req.ProtoReflect().Range {
-		if !field.IsList() {
-			query.Set(field.JSONName(), queryValue(field, value))
-			continue
-		}
-		for i := range value.List().Len() {
-			query.Add(field.JSONName(), queryValue(field, value.List().Get(i)))
-		}
-	}
-	return query
-}
-
-func queryValue(field protoreflect.FieldDescriptor, value protoreflect.Value) string {
-	switch field.Kind() {
-	case protoreflect.EnumKind:
-		return string(field.Enum().Values().ByNumber(value.Enum()).Name())
-	case protoreflect.MessageKind: // Duration is the only nested message in these requests
-		return strconv.FormatFloat(value.Message().Interface().(*durationpb.Duration).AsDuration().Seconds(), 'f', 9, 64) + "s"
-	default:
-		return fmt.Sprint(value.Interface())
-	}
 }
 
 // lenient ignores unknown fields, so that the client can read the responses of a newer service.

@@ -28,17 +28,17 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 			b.follow(`.stops [href$="nodeIds=2"]`, "NOT SAFE to stop broker 2")
 			require.Equal(t, script, eval[bool](b, `document.querySelector(".command button").checkVisibility()`))
 			b.follow(`#question button`, "NOT SAFE to stop broker 2")
-			b.follow(`.checked a`, "NOT SAFE to stop broker 2")
+			b.follow(`.checked button`, "NOT SAFE to stop broker 2")
 			b.do(click(`[value="3"]`))
 			b.follow(`#question button`, "NOT SAFE to stop brokers 2 and 3")
 			b.follow(`.answer .links a`, "2,386 groups in 50 partitions")
-			b.follow(`.answer .links a`, "2,386 groups in 50 partitions")
+			b.follow(`.pager button`, "2,386 groups in 50 partitions")
 			require.Equal(t, "Page 2 of 5, sorted by name.", b.text(".cause"))
 			b.load(fill("#partitions", "43,"), click(`#question button`))
 			b.follow(`.key [href*="key=billing-daily&"]`, "billing-daily cannot commit")
 
 			b.do(click(".clusters summary"))
-			b.follow(`.clusters [href*=outage]`, "billing-daily has no coordinator")
+			b.follow(`.clusters [value*=outage]`, "billing-daily has no coordinator")
 			b.do(click(".box summary"))
 			require.Contains(t, b.text(".box details"), "before you start a replacement")
 			b.follow(`nav [href*=lookup]`, "Cluster coordsvc-demo is not healthy, because broker 2 is down")
@@ -52,8 +52,8 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 			}
 
 			b.do(click(".clusters summary"))
-			b.follow(`.clusters [href*=gone]`, "No broker in gone is responding")
-			b.follow(`.links [href*=staging]`, "1 of 2 groups does not exist")
+			b.follow(`.clusters [value*=gone]`, "No broker in gone is responding")
+			b.follow(`.links [value*=staging]`, "1 of 2 groups does not exist")
 			b.follow(`header .account button`, "Sign in")
 		})
 	}
@@ -89,7 +89,7 @@ func TestConsoleLookupCanBeDoneWithOnlyTheKeyboard(t *testing.T) {
 func TestQueryFormIsCollapsedOnAPhone(t *testing.T) {
 	b := signedIn(t, "/console/ok-to-stop?cluster=prod-us&nodeIds=2")
 	b.do(chromedp.EmulateViewport(390, 800), chromedp.WaitNotVisible(chromedp.CSS("#question")), click(".change summary"))
-	b.follow(".racks a", "NOT SAFE\nto stop 10 brokers")
+	b.follow(".racks button", "NOT SAFE\nto stop 10 brokers")
 }
 
 func TestConsoleShowsALoadingMessageUntilASlowResultArrives(t *testing.T) {

@@ -90,7 +90,7 @@ func (b *tab) checkUntil(path, text string) {
 		}
 		require.True(b.t, time.Now().Before(end), "%s never showed %q:%s", path, text, answer)
 		time.Sleep(time.Second) // leave the CPU to Kafka
-		b.load(click(".checked a"))
+		b.load(click(".checked button"))
 	}
 }
 

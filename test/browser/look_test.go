@@ -46,7 +46,7 @@ const faults = `(() => {
     "sticks out of its cell": all("td, th").filter((e) => !e.matches(".load") && e.scrollWidth > e.clientWidth + 1),
     "scrolls sideways": all("html").filter((e) => e.scrollWidth > e.clientWidth),
     "low contrast": all("body :not(svg, svg *)").filter((e) => e.textContent.trim() && faint(e)),
-    "no label": all("input, textarea").filter((e) => !e.labels.length),
+    "no label": all("input:not([type=hidden]), textarea").filter((e) => !e.labels.length),
     "no text": all("a, button, summary, th, h1, h2").filter((e) => !e.textContent.trim()),
     "under the wrong head": all("tbody tr:not(.why)").filter((e) => !["", columns(e)].includes(columns(e.closest("table").rows[0]))),
     "under the diagram": all(".flow h2").filter((e) => e.scrollHeight > e.clientHeight),

@@ -1,7 +1,9 @@
 package browser
 
 import (
+	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -9,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
 func newTabWithNames(t *testing.T) *tab {
@@ -29,14 +32,14 @@ func TestListOnOneLineGetsANoteButARealGroupDoesNot(t *testing.T) {
 	for _, separator := range []string{" ", ",", ", ", ";", "\t", "\u00a0", " | "} {
 		b.load(fill("#keys", "orders"+separator+"payments"+separator+"shipping"), click("#question button"))
 		require.Regexp(t, `^"orders.+payments.+shipping" looks like a list`, b.text(".notices"))
-		b.follow(".notices a", "All 3 groups have a coordinator")
+		b.follow(".notices button", "All 3 groups have a coordinator")
 	}
 
 	b.paste("my group\neu,us", "Both groups have a coordinator")
 	require.False(t, eval[bool](b, `!!document.querySelector(".notices")`))
 
 	b.paste("“orders”\nmy group\norders payments\nledger-1", "3 of 4 groups do not exist")
-	require.Contains(t, b.text(".notices"), `"“orders”" has quotes`)
+	require.Contains(t, b.text(".notices"), `“orders” has quotes`)
 	require.Contains(t, b.text(".notices"), `"orders payments" looks like a list`)
 	b.look("names-notes")
 }
@@ -69,5 +72,78 @@ func TestLongNamesWrapInsteadOfBeingCut(t *testing.T) {
 				assert.Contains(t, b.text(".answer"), name, view)
 			}
 		}
+	}
+}
+
+func TestNamesAreLookedUpSeparately(t *testing.T) {
+	b := newTabWithNames(t)
+	b.paste(`"my group" "orders"`, `"my group" "orders" does not exist`)
+	require.Regexp(t, `^"my group" "orders" looks like a list`, b.text(".notices"))
+	b.press("Look up the names separately", "Both groups have a coordinator")
+	require.Equal(t, "my group\norders", b.typed("keys"))
+
+	names := democluster.Names(200)
+	for _, path := range []string{"lookup", "explain"} {
+		b.open("/console/" + path)
+		b.load(fill("#keys", strings.Join(names, " ")), click("#question button"))
+		b.load(clickOn("Look up the names separately"))
+		require.Equal(t, strings.Join(names, "\n"), b.typed("keys"), path)
+	}
+}
+
+func TestListGetsItsNoteWhileItsCoordinatorIsDown(t *testing.T) {
+	b := signedIn(t, "/console")
+	list := listWithoutCoordinator(t)
+	for _, path := range []string{"lookup?keys=", "explain?key="} {
+		b.open("/console/" + path + url.QueryEscape(list) + "&cluster=outage")
+		require.Equal(t, list+" has no coordinator", b.text("h1"))
+		require.Contains(t, b.text(".notices"), "looks like a list")
+	}
+}
+
+// listWithoutCoordinator returns two names on one line, which as one key belong to the partition that has no leader in the
+// cluster "outage".
+func listWithoutCoordinator(t *testing.T) string {
+	t.Helper()
+	for _, name := range democluster.Names(500) {
+		var hash int32
+		for _, r := range "orders " + name {
+			hash = 31*hash + r
+		}
+		if hash%50 == 43 {
+			return "orders " + name
+		}
+	}
+	require.Fail(t, "no list belongs to partition 43")
+	return ""
+}
+
+func TestExplainLeadsToOverviewWithSeveralLines(t *testing.T) {
+	b := newTabWithNames(t)
+	b.open("/console/explain")
+	b.do(fill("#keys", "orders\norders\n"))
+	b.load(click("#question button"))
+	require.Contains(t, run(b, chromedp.Location()), "/explain?")
+
+	b.paste("orders\npayments", "Both groups have a coordinator")
+	require.Contains(t, run(b, chromedp.Location()), "/lookup?")
+
+	names := strings.Join(democluster.Names(501), "\n")
+	b.open("/console/explain")
+	b.paste(names+"\n"+names, "Remove 1 line")
+	require.Equal(t, "501 of 500", b.text("#limit"))
+}
+
+func TestEnterThatConfirmsAnInputMethodDoesNotSubmit(t *testing.T) {
+	b := newTabWithNames(t)
+	b.open("/console/explain")
+	const submits = `(() => {
+	  let submitted = false;
+	  document.forms.question.onsubmit = () => { submitted = true; return false; };
+	  document.getElementById("keys").dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true, %s }));
+	  return submitted;
+	})()`
+	for event, want := range map[string]bool{"isComposing: true": false, "keyCode: 229": false, "keyCode: 13": true} {
+		require.Equal(t, want, eval[bool](b, fmt.Sprintf(submits, event)), event)
 	}
 }

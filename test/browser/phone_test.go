@@ -44,9 +44,9 @@ func TestKeysCanBePagedFromTheTopOfTheListOnAPhone(t *testing.T) {
 	b := onPhone(t, 390, democluster.Layout{Brokers: 3, Groups: democluster.Names(10_600)}, "keys?page=20")
 	require.Less(t, eval[float64](b, `document.querySelector(".pager").getBoundingClientRect().bottom`), 800.0)
 
-	b.follow(`.pager [href*="page=21"]`, "10,600 groups in prod")
+	b.follow(`.pager [value*="page=21"]`, "10,600 groups in prod")
 	require.Equal(t, []string{"Page 21 of 22", "Page 21 of 22"}, b.visibleTexts(".pager b"))
-	require.Equal(t, []string{"First page", "Previous page", "Next page"}, b.visibleTexts(".pager:first-child a"))
+	require.Equal(t, []string{"First page", "Previous page", "Next page"}, b.visibleTexts(".pager:first-child button"))
 	require.Contains(t, b.text(".copies"), "coordsvc keys (all pages)")
 	require.Contains(t, b.text(".copies"), "JSON (this page)")
 

@@ -31,7 +31,7 @@ func TestStopFormKeepsARackUntilItIsRemoved(t *testing.T) {
 	b.follow("#question button", "NOT SAFE to stop brokers 1 and 3")
 	require.Contains(t, b.text(".options"), "Including all of rack a")
 	b.look("options-rack")
-	b.follow(".options a", "SAFE to stop broker 3")
+	b.follow(".options button", "SAFE to stop broker 3")
 }
 
 func TestBrokersPageShowsAnExceptionAndItsLinksKeepIt(t *testing.T) {
@@ -47,35 +47,35 @@ func TestBrokersPageShowsAnExceptionAndItsLinksKeepIt(t *testing.T) {
 	b.follow("nav [href*=brokers]", "All 3 brokers are up")
 	b.follow(brokerTwo, "SAFE to stop broker 2")
 	require.Equal(t, "scratch", b.typed("ignoreTopics"))
-	b.follow(".options a", "NOT SAFE to stop broker 2")
+	b.follow(".options button", "NOT SAFE to stop broker 2")
 
 	require.Contains(t, b.text(".boxes"), `add an exception for topic "scratch"`)
 	b.look("advice-topic")
-	b.follow(".exception a", "SAFE to stop broker 2")
+	b.follow(".exception button", "SAFE to stop broker 2")
 	b.do(fill("[name=ignoreTopics]", " "))
 	b.follow("#question button", "NOT SAFE to stop broker 2")
 }
 
 func TestStartPageOffersALinkAndFieldsForAnException(t *testing.T) {
 	b := signedIn(t, "/console/lookup?cluster=prod-us")
-	require.Equal(t, "Check again, ignoring broker 14", b.text(".exception a"))
+	require.Equal(t, "Check again, ignoring broker 14", b.text(".exception button"))
 	b.look("advice-broker")
-	b.load(click(".exception a"))
+	b.load(click(".exception button"))
 	require.Contains(t, b.text(".options"), "Ignoring broker 14")
 	b.look("options-start")
 
 	b.load(fill("[name=ignoreBrokers]", "14, x"), click(".exceptions button"))
-	require.Equal(t, "The request is not valid", b.text("h1"))
+	require.Equal(t, `"x" is not a valid number`, b.text("h1"))
 	require.Equal(t, "14, x", b.typed("ignoreBrokers"))
 	b.look("options-mistake")
 	b.load(fill("[name=ignoreBrokers]", " "), click(".exceptions button"))
-	require.Equal(t, b.root+"/console/lookup?cluster=prod-us#answer", run(b, chromedp.Location()))
+	require.Equal(t, b.root+"/console/lookup?cluster=prod-us&keyType=GROUP#answer", run(b, chromedp.Location()))
 }
 
 func TestKeysFormKeepsEveryFieldAfterAMistake(t *testing.T) {
 	b := signedIn(t, "/console/keys?cluster=staging")
 	b.do(click(`[value=TRANSACTION]`), click(`[value="2"]`), fill("#contains", "bill"), fill("#states", "Ongoing"), fill("#partitions", "4-9"))
-	b.follow("#question button", "The request is not valid")
+	b.follow("#question button", `"4-9" is not a valid number`)
 	requireKept := func() {
 		t.Helper()
 		require.Equal(t, []string{"TRANSACTION", "2"}, b.ticked())
@@ -84,7 +84,7 @@ func TestKeysFormKeepsEveryFieldAfterAMistake(t *testing.T) {
 	requireKept()
 
 	b.follow("nav [href*=brokers]", "All 3 brokers are up")
-	b.travel("back", "The request is not valid")
+	b.travel("back", `\"4-9\" is not a valid number`)
 	requireKept()
 }
 
@@ -118,7 +118,7 @@ func TestLongListFollowsTheUserToAnotherCluster(t *testing.T) {
 	keys := b.typed("keys")
 	b.do(click(".clusters summary"))
 	b.look("clusters-long")
-	b.load(click(".clusters [formaction*=staging]"))
+	b.load(click(".clusters [value*=staging]"))
 	require.Equal(t, "staging", b.text(".clusters b"))
 	require.Equal(t, keys, b.typed("keys"))
 

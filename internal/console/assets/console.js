@@ -1,6 +1,6 @@
-// Every page works without this script. It keeps Back from showing an old answer, copies, counts
-// keys, submits with Ctrl+Enter, shows the age of the answer, and lets the headline appear before
-// a long table.
+// Every page works without this script. It keeps Back from showing an old answer, shows a mistake
+// at its field, copies, counts keys, submits with Ctrl+Enter, shows the age of the answer, and lets
+// the headline appear before a long table.
 "use strict";
 
 // A slow page sends its title before it knows the answer.
@@ -21,16 +21,19 @@ addEventListener("pageshow", (event) => {
 });
 
 // The response to a POST can't be reloaded without a prompt. So keep its form in the history, under
-// a URL that can be reloaded, and submit the form again from there (see resend.go).
-const resendURL = document.querySelector("[data-resend-url]")?.dataset.resendUrl;
-if (resendURL) {
-  const form = document.getElementById("question").cloneNode(true);
-  form.reset(); // the user may have typed while the page was loading
-  const state = { action: form.action, fields: [...new FormData(form)] };
-  history.replaceState(state, "", resendURL);
+// a URL that can be reloaded, and submit the form again from there (see resend.go). A question that
+// was asked while signed in must not return on the sign-in page.
+const question = document.getElementById("question");
+const address = document.body.dataset.address;
+if (address) {
+  const form = question ?? document.querySelector("form:has([name=pending])");
+  const isSent = (field) => field.defaultChecked || !["checkbox", "radio", "submit", "fieldset"].includes(field.type);
+  const fields = form && [...form.elements].filter(isSent).map((field) => [field.name, field.defaultValue]);
+  const state = { fields, isSignIn: !question };
+  history.replaceState(state, "", address);
   addEventListener("hashchange", () => history.replaceState(state, "")); // a jump within the page adds an entry
-} else if (history.state?.fields && document.querySelector("[data-resend]")) {
-  const form = Object.assign(document.createElement("form"), { method: "post", action: history.state.action });
+} else if (history.state?.fields && (history.state.isSignIn || document.querySelector("[data-resend]"))) {
+  const form = Object.assign(document.createElement("form"), { method: "post", action: location.pathname + location.search + "#answer" });
   for (const [name, value] of history.state.fields) {
     form.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
   }
@@ -38,6 +41,22 @@ if (resendURL) {
   document.getElementById("answer").textContent = "Checking again";
   document.querySelector(".cause").replaceChildren(form);
   form.submit(); // replaces this entry of the history, because the page is still loading
+}
+
+const mistake = document.getElementById("mistake");
+const fields = mistake ? [...document.querySelectorAll(`[name=${mistake.dataset.field}], textarea#${mistake.dataset.field}`)] : [];
+const field = fields.find((box) => box.checked) ?? fields[0];
+if (field) {
+  field.closest("details")?.setAttribute("open", "");
+  field.closest(".question")?.querySelector(".change")?.setAttribute("open", "");
+  (field.closest(".choice")?.parentElement ?? field).before(mistake);
+  mistake.hidden = false;
+  field.setAttribute("aria-invalid", "true");
+  field.setAttribute("aria-describedby", "mistake");
+  addEventListener("pageshow", () => requestAnimationFrame(() => { // by then, the browser has jumped to #answer
+    field.focus({ preventScroll: true });
+    mistake.parentElement.scrollIntoView({ block: "nearest" });
+  }));
 }
 
 const [arrival] = performance.getEntriesByType("navigation");
@@ -84,8 +103,9 @@ document.getElementById("keys")?.addEventListener("input", (event) => {
   document.getElementById("count")?.replaceChildren(String(keys.size));
 });
 
-document.getElementById("question")?.addEventListener("keydown", (event) => {
-  if (event.key === "Enter" && (event.ctrlKey || event.metaKey || event.target.rows === 1)) {
+question?.addEventListener("keydown", (event) => {
+  const confirmsInput = event.isComposing || event.keyCode === 229; // Safari reports only the key code of an input method
+  if (event.key === "Enter" && !confirmsInput && (event.ctrlKey || event.metaKey || event.target.rows === 1)) {
     event.preventDefault();
     event.currentTarget.requestSubmit();
   }

@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
@@ -82,16 +83,25 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; " + suggest.HealthCheck.Phrase + " checks the leaders of all topics"})
 
+var tooManyKeys = &Gap{
+	Kind: GapDescription, Fact: "whether the groups read all of their topics",
+	Cause: Cause{Text: fmt.Sprintf("explain at most %d groups in one call", MaxDetailed)},
+}
+
 // checkTopics looks for reasons why a stable group can't consume its topics: a missing topic, a leaderless partition, or a
-// classic group's unassigned partition. If it can't read the topics, it records why in [Explanation.ReadingNotSeen]. It
-// does nothing if the [Question] has more than [MaxDetailed] keys.
+// classic group's unassigned partition. If it can't read the topics, or if the [Question] has more than [MaxDetailed]
+// keys, it records that in [Explanation.ReadingNotSeen].
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string
 	for n := range all {
-		if d := all[n].Description; d != nil && d.subscription != nil {
+		switch d := all[n].Description; {
+		case d == nil:
+		case d.subscription != nil:
 			groups = append(groups, &all[n])
 			names = append(names, d.subscription.topics...)
+		case !how.full && d.State == "Stable":
+			all[n].ReadingNotSeen = tooManyKeys
 		}
 	}
 	if names == nil {

@@ -13,7 +13,7 @@ import (
 
 func listedGroups(t *testing.T, i *Inspector, brokers, indexes []int32) ([]PlacedKey, []Gap, error) {
 	t.Helper()
-	l, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, brokers, indexes)
+	l, err := i.ListKeys(t.Context(), NewRoster(i.cluster, nil), kafkawire.KeyTypeGroup, brokers, indexes)
 	if err != nil {
 		return nil, nil, err
 	}

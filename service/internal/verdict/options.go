@@ -43,7 +43,6 @@ type Judge struct {
 
 	failingBrokers partitions.Nodes              // brokers that Metadata lists, but that are down or not responding
 	lostLeaders    func() partitions.LostLeaders // computed on first use, because it scans all partitions
-	brokerWarnings []string                      // warnings about ignored brokers, which are the same in every report
 	byBroker       map[int32][]position          // the user partitions on each broker; nil until IndexByBroker is called
 	resilient      []resilientTopics             // for each of facts.Brokers, totals of the topics that byBroker leaves out
 }
@@ -55,7 +54,6 @@ func NewJudge(facts *inspect.Facts, options Options, checkInterrupt func() error
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
 	j.lostLeaders = sync.OnceValue(facts.LostLeaders)
-	j.brokerWarnings = j.ignoredBrokerWarnings()
 
 	if len(j.IgnoreTopics) == 0 {
 		return j, nil

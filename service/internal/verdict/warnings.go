@@ -43,10 +43,18 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	} else {
 		list = append(list, s.failuresElsewhere()...)
 	}
-	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
-		list = slices.Concat(list, s.unusedPatterns(), s.brokerWarnings)
+	if s.readsTopics() {
+		list = append(list, s.ExceptionWarnings()...)
 	}
 	return list
+}
+
+// ExceptionWarnings warns about the exceptions that seem to be a mistake. Without the list of topics, it can't tell.
+func (j *Judge) ExceptionWarnings() []string {
+	if j.facts.TopicsNotSeen != (inspect.Cause{}) || j.facts.Redpanda {
+		return nil
+	}
+	return slices.Concat(j.unusedPatterns(), j.ignoredBrokerWarnings())
 }
 
 // withoutListener returns the brokers that have in-sync replicas, but are missing from Metadata's broker list because
@@ -122,10 +130,10 @@ func (s *Stop) oneReplicaWarnings() []string {
 		partitions.OneReplicaAdvice}
 }
 
-func (s *Stop) unusedPatterns() (list []string) {
-	for _, pattern := range filter(distinct(s.IgnoreTopics), func(pattern string) bool { return !s.used[pattern] }) {
+func (j *Judge) unusedPatterns() (list []string) {
+	for _, pattern := range filter(distinct(j.IgnoreTopics), func(pattern string) bool { return !j.used[pattern] }) {
 		warning := "The pattern " + pattern + " matches no topic."
-		if s.MaySee != nil {
+		if j.MaySee != nil {
 			warning = "The pattern " + pattern + " matches no topic whose name coordsvc's policy lets you see."
 		}
 		if strings.Contains(pattern, ".*") {
