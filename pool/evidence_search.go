@@ -80,7 +80,7 @@ func (c *Cluster) mayHideBrokers() (addresses []*broker) {
 // search opens a connection to each address in turn, until one is better than the open ones.
 func (c *Cluster) search(addresses []*broker) {
 	if outdated := c.Outdated(); outdated != nil { // an old list may have a broker that has returned since
-		_, _ = c.learnBrokers(c.base, Want{Addr: outdated[rand.IntN(len(outdated))]})
+		_ = c.learnBrokers(c.base, Want{Addr: outdated[rand.IntN(len(outdated))]})
 	}
 	for _, b := range addresses {
 		b.dialer.PreferNext()

@@ -121,7 +121,7 @@ func listWithoutCoordinator(t *testing.T) string {
 func TestExplainLeadsToOverviewWithSeveralLines(t *testing.T) {
 	b := newTabWithNames(t)
 	b.open("/console/explain")
-	b.do(fill("#keys", "orders\norders\n"))
+	b.do(fill("#keys", strings.Repeat("orders\n", 2)))
 	b.load(click("#question button"))
 	require.Contains(t, run(b, chromedp.Location()), "/explain?")
 
