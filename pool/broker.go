@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -69,7 +68,6 @@ type broker struct {
 	previous         brokerChange
 	lastError        *BrokerError
 	lastSlowDNSError *BrokerError // slowDNSError caches its result here, so that BrokerStatus values can compare equal
-	refusedAt        instant      // when a dial last found nothing listening
 	recovered        bool         // a dial or a check in visits.go has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
@@ -109,9 +107,6 @@ func (c *Cluster) dialFailed(b *broker, err error, openedAt instant) {
 	now := c.clock.now()
 	c.noteStall(b, openedAt, err)
 	b.noteError(err)
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		b.refusedAt = now
-	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) || errors.Is(err, ErrLoginPaused) { // retry soon, because another dial can't lock an account
 		kind = Unreachable
