@@ -38,10 +38,10 @@ func Or[T any](items []T) string { return list(items, " or ") }
 
 // Some joins the first items, up to the limit, and counts the rest, as in "a, b and 3 more". total is the length of the
 // full list. It may exceed len(items) if the caller has only the first items.
-func Some(items []string, limit, total int) string {
+func Some[T any](items []T, limit, total int) string {
 	items = items[:min(limit, len(items))]
 	if more := total - len(items); more > 0 {
-		return strings.Join(items, ", ") + " and " + Number(more) + " more"
+		return list(items, ", ") + " and " + Number(more) + " more"
 	}
 	return And(items)
 }
