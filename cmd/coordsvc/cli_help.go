@@ -8,6 +8,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // Commands that query Kafka or a service, such as lookup, share many flags. Those are listed on a separate page, "coordsvc
@@ -38,11 +40,11 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	}
 
 	var page strings.Builder
-	fmt.Fprintf(&page, "Usage: coordsvc %s %s\n\n%s\n", command.Name, synopsis(command), wrap(command.Help, helpWidth))
+	fmt.Fprintf(&page, "Usage: coordsvc %s %s\n\n%s\n", command.Name, synopsis(command), english.Wrap(command.Help, helpWidth))
 	detail, exitCodes, _ := strings.Cut(command.Detail, "\n\nExit codes")
 	for paragraph := range strings.SplitSeq(detail, "\n\n") {
 		if !strings.HasPrefix(paragraph, "    ") { // indented examples are not wrapped
-			paragraph = wrap(paragraph, helpWidth)
+			paragraph = english.Wrap(paragraph, helpWidth)
 		}
 		page.WriteString("\n" + paragraph + "\n")
 	}
@@ -57,7 +59,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 		}
 	}
 
-	page.WriteString("\n" + helpTable(rows) + "\n" + waysToConnect + "\n" + wrap("Exit codes"+exitCodes, helpWidth) + "\n")
+	page.WriteString("\n" + helpTable(rows) + "\n" + waysToConnect + "\n" + english.Wrap("Exit codes"+exitCodes, helpWidth) + "\n")
 	_, err := io.WriteString(ctx.Stdout, page.String())
 	return err
 }
@@ -76,7 +78,7 @@ func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("
 // printSettingsHelp prints the page "coordsvc help settings". It lists the flags that are shared by all client commands,
 // such as lookup and explain. The exception is --timeout, which appears in each command's own help.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
-	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
+	fmt.Fprintln(w, english.Wrap(settingsHelp, helpWidth))
 
 	titles, rows := []string{"Connection:"}, map[string][][2]string{}
 	for _, flag := range app.Children[slices.IndexFunc(app.Children, isClientCommand)].Flags {
@@ -96,7 +98,7 @@ func printSettingsHelp(w io.Writer, app *kong.Application) {
 	for _, title := range titles {
 		fmt.Fprintf(w, "\n%s\n", title)
 		for _, row := range rows[title] {
-			fmt.Fprintf(w, "  %s\n      %s\n", row[0], strings.ReplaceAll(wrap(row[1], helpWidth-6), "\n", "\n      "))
+			fmt.Fprintf(w, "  %s\n      %s\n", row[0], strings.ReplaceAll(english.Wrap(row[1], helpWidth-6), "\n", "\n      "))
 		}
 	}
 }
@@ -111,21 +113,8 @@ func helpTable(rows [][2]string) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, gap, ' ', 0)
 	for _, row := range rows {
-		fmt.Fprintf(table, "%s%s\t%s\n", indent, row[0], strings.ReplaceAll(wrap(row[1], helpWidth-width), "\n", "\n\t"))
+		fmt.Fprintf(table, "%s%s\t%s\n", indent, row[0], strings.ReplaceAll(english.Wrap(row[1], helpWidth-width), "\n", "\n\t"))
 	}
 	_ = table.Flush() // a strings.Builder does not fail
 	return text.String()
-}
-
-// wrap breaks a paragraph at spaces, so that its lines fit the width.
-func wrap(paragraph string, width int) string {
-	var lines []string
-	for word := range strings.FieldsSeq(paragraph) {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= width {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return strings.Join(lines, "\n")
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // PackagedFile returns the text of deploy/packages/coordsvc.yaml, the settings file that the Linux packages install. It
@@ -42,7 +44,7 @@ func (s *Setting) writePackaged(b *strings.Builder, indent, name string) {
 	if s.Required {
 		doc += " You must set it."
 	}
-	for _, line := range wrap(doc, 98-len(indent)) {
+	for line := range strings.SplitSeq(english.Wrap(doc, 98-len(indent)), "\n") {
 		b.WriteString(indent + "# " + line + "\n")
 	}
 	value := s.Default
@@ -58,24 +60,6 @@ func (s *Setting) writePackaged(b *strings.Builder, indent, name string) {
 		value = string(quoted)
 	}
 	b.WriteString(indent + "#" + name + ": " + value + "\n")
-}
-
-// wrap breaks the text at spaces into lines of at most width bytes. A longer word gets a
-// line of its own.
-func wrap(text string, width int) []string {
-	var lines []string
-	line := ""
-	for word := range strings.FieldsSeq(text) {
-		if line != "" && len(line)+1+len(word) > width {
-			lines = append(lines, line)
-			line = ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-	return append(lines, line)
 }
 
 const packagedHead = `# Settings of the service coordsvc. You only have to set kafka.brokers. The commented values

@@ -86,3 +86,16 @@ func Capitalized(text string) string {
 	}
 	return string(unicode.ToUpper(first)) + text[size:]
 }
+
+// Wrap breaks a paragraph at spaces into lines of at most width bytes. A longer word gets a line of its own.
+func Wrap(paragraph string, width int) string {
+	var lines []string
+	for word := range strings.FieldsSeq(paragraph) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
