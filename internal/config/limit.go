@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -61,17 +62,24 @@ func (l Limit) String() string {
 	}
 }
 
-func intRange(low, high int) Limit {
+// between accepts the values from low to high. The format function spells a value as users write it.
+func between[T cmp.Ordered](low, high T, format func(T) string) Limit {
 	return Limit{
-		Min: strconv.Itoa(low), Max: strconv.Itoa(high),
+		Min: format(low), Max: format(high),
 		check: func(value any) error {
-			if n := value.(int); n < low || n > high {
-				return fmt.Errorf("%d is out of range; give %d to %d", n, low, high)
+			if given := value.(T); given < low || given > high {
+				return fmt.Errorf("%s is out of range; give %s to %s", format(given), format(low), format(high))
 			}
 			return nil
 		},
 	}
 }
+
+func intRange(low, high int) Limit { return between(low, high, strconv.Itoa) }
+
+func durationRange(low, high time.Duration) Limit { return between(low, high, formatDuration) }
+
+func sizeRange(low, high Size) Limit { return between(low, high, Size.String) }
 
 // fraction allows a number from 0 to 1.
 func fraction() Limit {
@@ -102,18 +110,6 @@ func collectorURL() Limit {
 				return errors.New("the value is not a URL that begins with http:// or https:// and a host, for example http://otel-collector.example:4318")
 			case u.RawQuery != "" || u.Fragment != "":
 				return errors.New("the URL has a query or a fragment; give only scheme, host, port and an optional path")
-			}
-			return nil
-		},
-	}
-}
-
-func durationRange(low, high time.Duration) Limit {
-	return Limit{
-		Min: formatDuration(low), Max: formatDuration(high),
-		check: func(value any) error {
-			if d := value.(time.Duration); d < low || d > high {
-				return fmt.Errorf("%s is out of range; give %s to %s", formatDuration(d), formatDuration(low), formatDuration(high))
 			}
 			return nil
 		},

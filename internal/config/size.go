@@ -60,15 +60,3 @@ func parseSize(text string) (Size, error) {
 	}
 	return 0, wrong
 }
-
-func sizeRange(low, high Size) Limit {
-	return Limit{
-		Min: low.String(), Max: high.String(),
-		check: func(value any) error {
-			if s := value.(Size); s < low || s > high {
-				return fmt.Errorf("%s is out of range; give %s to %s", s, low, high)
-			}
-			return nil
-		},
-	}
-}
