@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -68,22 +69,7 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 		return err
 	}
 
-	switch field := s.field(dst).(type) {
-	case *string:
-		*field = parsed.(string)
-	case *bool:
-		*field = parsed.(bool)
-	case *int:
-		*field = parsed.(int)
-	case *float64:
-		*field = parsed.(float64)
-	case *Size:
-		*field = parsed.(Size)
-	case *time.Duration:
-		*field = parsed.(time.Duration)
-	case *[]string:
-		*field = parsed.([]string)
-	}
+	reflect.ValueOf(s.field(dst)).Elem().Set(reflect.ValueOf(parsed)) // parse returns the type of the field
 	return nil
 }
 
