@@ -61,7 +61,7 @@ func (m *Metrics) Ready(ready func() bool) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "ready",
 		Help: "1 if the instance is ready, and 0 otherwise. An instance is ready if a broker has responded recently, its bootstrap addresses lead to one cluster, and it isn't shutting down.",
-	}, func() float64 { return zeroOrOne(ready()) }))
+	}, func() float64 { return float64(oneIf(ready())) }))
 }
 
 // Cluster creates the metrics of a Kafka cluster. name is "" for an unnamed cluster.
@@ -71,11 +71,4 @@ func (m *Metrics) Cluster(name string) *ClusterMetrics {
 		registry = prometheus.WrapRegistererWith(prometheus.Labels{"cluster": name}, registry)
 	}
 	return &ClusterMetrics{registry: registry, lookupMetrics: newLookupMetrics(registry)}
-}
-
-func zeroOrOne(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
 }
