@@ -164,13 +164,14 @@ func statusIn(body []byte) *status.Status {
 	if lenient.Unmarshal(body, &p) != nil || p.GetCode() == 0 {
 		return nil
 	}
-	if s := status.FromProto(&p); detail[*errdetails.ErrorInfo](s).GetDomain() == domain {
+	if s := status.FromProto(&p); Detail[*errdetails.ErrorInfo](s).GetDomain() == domain {
 		return s
 	}
 	return nil
 }
 
-func detail[T proto.Message](s *status.Status) (found T) {
+// Detail returns the first detail of type T in a status, or nil if it has none.
+func Detail[T proto.Message](s *status.Status) (found T) {
 	for _, d := range s.Details() {
 		if found, ok := d.(T); ok {
 			return found
@@ -185,12 +186,12 @@ const tooOld = "the service at %s is too old for this %s; upgrade it, or connect
 // that are written for API programmers: a failed authentication, an unknown field and an unknown path. It
 // returns any other status unchanged.
 func (c *Client) serviceError(ctx context.Context, path string, req proto.Message, s *status.Status) error {
-	info := detail[*errdetails.ErrorInfo](s)
+	info := Detail[*errdetails.ErrorInfo](s)
 	switch info.GetReason() {
 	case ReasonUnauthenticated:
 		return failure(s.Code(), ReasonUnauthenticated, false, "the service at %s %s", c.base, c.whyUnauthenticated(s))
 	case "UNKNOWN_FIELD":
-		for _, violation := range detail[*errdetails.BadRequest](s).GetFieldViolations() {
+		for _, violation := range Detail[*errdetails.BadRequest](s).GetFieldViolations() {
 			if field := req.ProtoReflect().Descriptor().Fields().ByJSONName(violation.GetField()); field != nil {
 				violation.Field = string(field.Name())
 				old := status.Convert(failure(codes.InvalidArgument, ReasonTooOld, false, "%s: "+tooOld, field.Name(), c.base, "option"))
@@ -214,7 +215,7 @@ func (c *Client) whyUnauthenticated(s *status.Status) string {
 	switch {
 	case c.token.value != "":
 		return fmt.Sprintf("refuses the login with the token of %s: %s", c.token.origin, s.Message())
-	case detail[*errdetails.ErrorInfo](s).GetMetadata()["cause"] == "NO_CREDENTIALS":
+	case Detail[*errdetails.ErrorInfo](s).GetMetadata()["cause"] == "NO_CREDENTIALS":
 		return "needs a token; set COORDSVC_TOKEN, or give --token-file"
 	default:
 		return "refuses the login: " + s.Message()
