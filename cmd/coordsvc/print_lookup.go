@@ -89,11 +89,11 @@ func (p *tablePrinter) results(results []*coordsvcv1.CoordinatorResult) {
 		p.keyWidth = max(p.keyWidth, min(utf8.RuneCountInString(displayKey(result.GetKey())), maxKeyWidth))
 	}
 	if first {
-		fmt.Fprintln(p.w, p.style.faint(pad("KEY", p.keyWidth)+"  COORDINATOR"))
+		fmt.Fprintln(p.w, p.style.faint(fmt.Sprintf("%-*s  COORDINATOR", p.keyWidth, "KEY")))
 		p.perNode = make(map[broker]int)
 	}
 	for _, result := range results {
-		fmt.Fprintf(p.w, "%s  %s\n", pad(displayKey(result.GetKey()), p.keyWidth), p.outcome(result))
+		fmt.Fprintf(p.w, "%-*s  %s\n", p.keyWidth, displayKey(result.GetKey()), p.outcome(result))
 	}
 }
 
@@ -195,10 +195,6 @@ func (p *tablePrinter) printCounts(failed int) {
 		}
 		fmt.Fprintln(p.w, line)
 	}
-}
-
-func pad(text string, width int) string {
-	return text + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text)))
 }
 
 func newPrinter(format string, t coordsvcv1.KeyType, w io.Writer, s style) printer {
