@@ -58,7 +58,7 @@ func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partit
 	if i < 0 {
 		return nil, kafkawire.ErrUnknownTopicOrPartition
 	}
-	reader := Reader{r, nodes(m.Brokers)}
+	reader := Reader{r, IDs(m.Brokers)}
 	for j := range m.Topics[i].Partitions {
 		list = append(list, reader.Read(&m.Topics[i].Partitions[j]))
 	}
@@ -108,7 +108,8 @@ func (p *Partition) electable() []int32 {
 // instead. That guess may be wrong if a replica has left and rejoined the ISR.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
-func nodes(brokers []kafkawire.MetadataBroker) []int32 {
+// IDs returns the node ids of the brokers in a Metadata response, in the same order.
+func IDs(brokers []kafkawire.MetadataBroker) []int32 {
 	ids := make([]int32, len(brokers))
 	for i := range brokers {
 		ids[i] = brokers[i].NodeID
@@ -201,13 +202,8 @@ func (p *Partition) ToStart() []int32 {
 }
 
 // without returns the elements of list that are not in others, in their order.
-func without(list, others []int32) (kept []int32) {
-	for _, n := range list {
-		if !slices.Contains(others, n) {
-			kept = append(kept, n)
-		}
-	}
-	return kept
+func without(list, others []int32) []int32 {
+	return Nodes(list).Where(func(n int32) bool { return !slices.Contains(others, n) })
 }
 
 // both returns the elements of list that are also in others. It keeps the order of list.
