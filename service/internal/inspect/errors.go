@@ -11,15 +11,11 @@ type CannotCreateError struct{ Why *Explanation }
 
 func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.Why.Topic.Name }
 
-// A WrongPartitionError says that the caller named a partition that the topic does not have.
-type WrongPartitionError struct{ Problem string }
+// A FilterError says that the caller named a broker that is not running, or a partition that the topic does not have.
+// Field is the field of the request that names it.
+type FilterError struct{ Field, Problem string }
 
-func (e *WrongPartitionError) Error() string { return e.Problem }
-
-// A WrongBrokersError says that the caller named a broker that is not running.
-type WrongBrokersError struct{ Problem string }
-
-func (e *WrongBrokersError) Error() string { return e.Problem }
+func (e *FilterError) Error() string { return e.Problem }
 
 // A codeError is a Kafka error code from a response, as a Go error.
 type codeError kafkawire.ErrorCode
