@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -37,12 +38,9 @@ func allowsColor(environ []string) bool {
 // isSet reports whether the named environment variable has a non-empty value. If name has the form NAME=VALUE, it reports
 // whether the variable has exactly that value.
 func isSet(environ []string, name string) bool {
-	for _, variable := range environ {
-		if variable == name || strings.HasPrefix(variable, name+"=") && len(variable) > len(name)+1 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(environ, func(variable string) bool {
+		return variable == name || strings.HasPrefix(variable, name+"=") && len(variable) > len(name)+1
+	})
 }
 
 func (s style) faint(text string) string { return s.paint("2", text) }

@@ -3,6 +3,7 @@ package auth
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -159,12 +160,7 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 }
 
 func fieldNames(fields map[string]func(ast.Node) error) string {
-	names := make([]string, 0, len(fields))
-	for name := range fields {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return strings.Join(names, ", ")
+	return strings.Join(slices.Sorted(maps.Keys(fields)), ", ")
 }
 
 func (r *policyReader) hideOtherClusters(node ast.Node) error {

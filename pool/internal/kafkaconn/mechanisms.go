@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -163,12 +164,7 @@ func (o *oauthBearer) next(challenge []byte) ([]byte, bool, error) {
 	o.sent = true
 	var b strings.Builder
 	b.WriteString("n,," + endOfPair + "auth=Bearer " + o.token + endOfPair)
-	names := make([]string, 0, len(o.extensions))
-	for name := range o.extensions {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(o.extensions)) {
 		b.WriteString(name + "=" + o.extensions[name] + endOfPair)
 	}
 	b.WriteString(endOfPair)

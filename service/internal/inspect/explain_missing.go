@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -12,7 +13,7 @@ import (
 func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Absence, keys []string) []Explanation {
 	topic, all := &view.Topics[0], make([]Explanation, len(keys))
 	if !absence.Hidden {
-		return fill(all, i.explainMissing(ctx, view, topic))
+		return slices.Repeat([]Explanation{i.explainMissing(ctx, view, topic)}, len(keys))
 	}
 	for n, key := range keys {
 		all[n] = Explanation{Finding: NotAllowed, Topic: topic, MissingACL: ACL{"DESCRIBE", "TOPIC", topic.Name}, Denial: absence.Denied[key]}

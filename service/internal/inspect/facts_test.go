@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func (s *fakeCluster) requests(key kafkawire.APIKey) (n int) {
 // findNothing is a stub [LookUp] that fails every key without sending a request. Even tests that don't care about
 // coordinators need one, because [Inspector.Complete] looks up keys to detect a changed partition count.
 func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
-	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
+	return slices.Repeat([]Found{{Err: errStarting}}, len(keys)), nil
 }
 
 func factsOf(t *testing.T, i *Inspector, brokers ...int32) *Facts {

@@ -136,7 +136,7 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 	s := f.snapshot
 	list := make([]Settings, len(topics))
 	if err := s.lock(ctx); err != nil {
-		return fill(list, Settings{NotSeen: new(failed(err))})
+		return slices.Repeat([]Settings{{NotSeen: new(failed(err))}}, len(topics))
 	}
 	defer s.unlock()
 
