@@ -168,13 +168,10 @@ func (s *keySet) run(ctx context.Context, logger *slog.Logger) {
 			retry = s.times.retry
 		}
 
-		timer := time.NewTimer(next)
 		select {
-		case <-timer.C:
+		case <-time.After(next):
 		case <-s.wake:
-			timer.Stop()
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 	}
