@@ -106,7 +106,8 @@ func beginScram(ctx context.Context, c *Conn) (conversation, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return c.cfg.scram.begin(s.Mechanism, s.Username, password), password, nil
+	conv, err := c.cfg.scram.begin(s.Mechanism, s.Username, password)
+	return conv, password, err
 }
 
 func beginOAuthBearer(ctx context.Context, c *Conn) (conversation, string, error) {

@@ -29,7 +29,7 @@ type scramClients struct {
 	conversations int
 }
 
-func (s *scramClients) begin(mechanism, username, password string) conversation {
+func (s *scramClients) begin(mechanism, username, password string) (conversation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conversations++
@@ -41,16 +41,12 @@ func (s *scramClients) begin(mechanism, username, password string) conversation 
 		// Kafka does not normalize names and passwords (RFC 4013), so neither do we.
 		client, err := hash.NewClientUnprepped(username, password, "")
 		if err != nil {
-			return failedScram{err}
+			return nil, err
 		}
 		s.client, s.password, s.conversations = client.WithMinIterations(minIterations), password, 1
 	}
-	return &scramConversation{steps: s.client.NewConversation()}
+	return &scramConversation{steps: s.client.NewConversation()}, nil
 }
-
-type failedScram struct{ err error }
-
-func (f failedScram) next([]byte) ([]byte, bool, error) { return nil, false, f.err }
 
 // scramConversation implements SCRAM (RFC 5802) without channel binding, which Kafka does not support.
 type scramConversation struct {
