@@ -199,7 +199,7 @@ func findingOf(code kafkawire.ErrorCode) Finding {
 	switch {
 	case denied(code):
 		return NotAllowed
-	case served(code):
+	case code == kafkawire.ErrNone:
 		return Serving
 	case code == kafkawire.ErrCoordinatorLoadInProgress:
 		return Loading

@@ -118,11 +118,6 @@ func scatteredKey(n uint32) string {
 	return fmt.Sprintf("%s-%x", probeKey, n*spread)
 }
 
-// served reports whether the error code from a probe means that the broker serves the key.
-func served(code kafkawire.ErrorCode) bool {
-	return code == kafkawire.ErrNone
-}
-
 func denied(code kafkawire.ErrorCode) bool {
 	return code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 }
