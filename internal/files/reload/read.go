@@ -60,8 +60,7 @@ func Read(path string) ([]byte, error) {
 
 // withoutPath removes the path from err, because the [Error] that wraps err already names the file.
 func withoutPath(err error) error {
-	var pathError *fs.PathError
-	if errors.As(err, &pathError) {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("cannot be read: %w", pathError.Err)
 	}
 	return err
