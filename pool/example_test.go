@@ -16,13 +16,10 @@ func ExampleCluster() {
 	kafka := kfake.MustCluster(kfake.NumBrokers(3)) // a fake cluster, in place of your brokers
 	defer kafka.Close()
 
-	config := pool.DefaultConfig()
-	config.Bootstrap = kafka.ListenAddrs()
-	cluster, err := pool.NewCluster(config)
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafka.ListenAddrs()})
 	if err != nil {
 		log.Panic(err)
 	}
-	cluster.Start()
 	defer cluster.Close(context.Background())
 
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
