@@ -8,7 +8,7 @@ import (
 
 // This file decides whom the pool believes. A broker that is stale or cut off keeps responding, but names coordinators from
 // old metadata. The pool judges connections and not addresses, because each connection to one address can lead to another
-// machine, and a verdict must end with its evidence. docs/architecture.md has the whole model on one page.
+// machine, and a verdict must end with its evidence. ADR 20 in docs/adr has the whole model on one page.
 
 // A freshness is the pool's verdict on the metadata behind a connection. A higher value is worse.
 type freshness uint8
