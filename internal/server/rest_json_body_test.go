@@ -1,10 +1,12 @@
 package server
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
+	"unicode"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -22,8 +24,9 @@ func readBody(limits *limiter, text []byte) (*coordsvcv1.FindCoordinatorsRequest
 	return request, fields.fill()
 }
 
-// FuzzJSONBody checks that our parser refuses invalid JSON. It must accept the other request bodies that protojson accepts,
-// and produce the same message. The test skips bodies with an unknown key type or a timeout above longestSeconds.
+// FuzzJSONBody checks that our parser refuses invalid JSON, apart from a byte order mark before it and any white space after
+// it. It must accept the other request bodies that protojson accepts, and produce the same message. The test skips
+// bodies with an unknown key type or a timeout above longestSeconds.
 func FuzzJSONBody(f *testing.F) {
 	for _, text := range []string{
 		`{"keyType":"GROUP","keys":["orders","payments"]}`, `{"keyType":"TRANSACTION","keys":["a"],"timeout":"2.5s"}`,
@@ -31,6 +34,7 @@ func FuzzJSONBody(f *testing.F) {
 		`{}`, `{"keys":[]}`, `{"keyType":1}`, `{"keyType":null,"keys":null,"timeout":null}`, `{"keys":["a\/b","\u0000","\ud83d\ude00","\ufffd","` + "\ufffd" + `"]}`,
 		`{"keys":["\ud800"]}`, `{"keys":["a"],"keys":["b"]}`, `{"keys":["a",]}`, `{"keys":[null]}`, `{"keyType":1.0}`, `{"keyType":1e0}`, `{"keyType":1e}`,
 		`{"timeout":"-1s"}`, `{"readOnly":true}`, `{"read_only":false}`, `{"timeout":"315576000000s"}`, `{"other":1}`, `[]`, `null`, `{`,
+		"{}\v", "\v{}", "\ufeff{}", "\ufeff\ufeff{}",
 	} {
 		f.Add([]byte(text), "a key")
 	}
@@ -38,14 +42,15 @@ func FuzzJSONBody(f *testing.F) {
 	limits := newLimiter(DefaultConfig())
 	f.Fuzz(func(t *testing.T, text []byte, key string) {
 		for _, text := range [][]byte{text, fmt.Appendf(nil, `{"keys":[%s]}`, must(json.Marshal(key)))} {
-			if !json.Valid(text) { // protojson accepts some malformed numbers, such as 1e
+			object := bytes.TrimRightFunc(bytes.TrimPrefix(text, []byte("\ufeff")), unicode.IsSpace)
+			if !json.Valid(object) { // protojson accepts some malformed numbers, such as 1e
 				_, err := readBody(limits, text)
 				require.Error(t, err, "%s", text)
 				continue
 			}
 
 			var want coordsvcv1.FindCoordinatorsRequest
-			if protojson.Unmarshal(text, &want) != nil || want.GetTimeout().GetSeconds() > longestSeconds || coordsvcv1.KeyType_name[int32(want.GetKeyType())] == "" {
+			if protojson.Unmarshal(object, &want) != nil || want.GetTimeout().GetSeconds() > longestSeconds || coordsvcv1.KeyType_name[int32(want.GetKeyType())] == "" {
 				continue
 			}
 
