@@ -58,7 +58,7 @@ func BenchmarkMemoryOfLeakedConnections(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
-				service, secure := serveInChartLimit(b, c.hasTLS)
+				service, secure := serveInChartLimit(b, c.hasTLS, kafkatest.NewStub(b, kafkatest.StubConfig{}))
 				failed := leak(func() error { return c.call(b, service, secure) })
 
 				service.ready(b)
@@ -91,8 +91,7 @@ func leak(call func() error) int64 {
 }
 
 // serveInChartLimit starts a service as if it had 256 MiB. With TLS, it also returns the configuration for a client.
-func serveInChartLimit(b *testing.B, hasTLS bool) (*process, *tls.Config) {
-	var flags []string
+func serveInChartLimit(b *testing.B, hasTLS bool, kafka *kafkatest.Stub, flags ...string) (*process, *tls.Config) {
 	var secure *tls.Config
 	if hasTLS {
 		ca := kafkatest.NewAuthority(b, "test CA")
@@ -101,13 +100,12 @@ func serveInChartLimit(b *testing.B, hasTLS bool) (*process, *tls.Config) {
 		keyFile := filepath.Join(b.TempDir(), "tls.key")
 		require.NoError(b, os.WriteFile(certFile, issued.CertPEM, 0o600))
 		require.NoError(b, os.WriteFile(keyFile, issued.KeyPEM, 0o600))
-		flags = []string{"--tls-enabled", "--tls-cert-file", certFile, "--tls-key-file", keyFile}
+		flags = append(flags, "--tls-enabled", "--tls-cert-file", certFile, "--tls-key-file", keyFile)
 		secure = &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}
 	}
 
 	inContainer(b, 256)
-	stub := kafkatest.NewStub(b, kafkatest.StubConfig{})
-	service := serve(b, []string{stub.Addr()}, flags...)
+	service := serve(b, []string{kafka.Addr()}, flags...)
 	service.ready(b)
 	return service, secure
 }

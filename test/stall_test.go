@@ -30,7 +30,7 @@ import (
 
 // codeOf returns the gRPC code that corresponds to the HTTP status of a REST response.
 func codeOf(status int) codes.Code {
-	for code, of := range map[codes.Code]int{codes.OK: 200, codes.ResourceExhausted: 429, codes.Unavailable: 503, codes.DeadlineExceeded: 504} {
+	for code, of := range map[codes.Code]int{codes.OK: 200, codes.Unauthenticated: 401, codes.ResourceExhausted: 429, codes.Unavailable: 503, codes.DeadlineExceeded: 504} {
 		if status == of {
 			return code
 		}

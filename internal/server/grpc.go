@@ -20,6 +20,7 @@ func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *healt
 	g := grpc.NewServer(append(grpcLimits(cfg),
 		grpc.Creds(access.grpcCredentials()),
 		grpc.StatsHandler(conns.StatsHandler(isAPIMethod)),
+		grpc.InTapHandle(conns.Pacer.Tap),
 		grpc.NumStreamWorkers(streamWorkers),
 		grpc.ForceServerCodecV2(apicodec.Protobuf{}),
 		grpc.UnaryInterceptor(calls.unary()),

@@ -225,13 +225,15 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
 	limit, fleetLimit := connlimit.Limits(cfg.TLS.Enabled)
 	s.conns = connlimit.New(cmp.Or(cfg.maxConnections, limit), cmp.Or(cfg.maxConnections, fleetLimit), logger)
+	s.conns.Pacer.MaxCalls = cfg.MaxCallsInFlight
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())
 
 	// Every call passes these steps, outermost first.
 	calls := chain{
-		recovery(logger),     // first, so that a panic in any other step becomes an error
-		requestID(),          // before the steps that log or report the id
-		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
+		recovery(logger),       // first, so that a panic in any other step becomes an error
+		pacing(&s.conns.Pacer), // before the steps in which refused calls can pile up
+		requestID(),            // before the steps that log or report the id
+		metrics(cfg.Metrics),   // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
 		statuses(logger),                      // inside logging, so that the log has the same status as the response

@@ -39,6 +39,9 @@ const (
 
 // A Limiter counts the connections of its listeners, and keeps them under the limits. It is safe for concurrent use.
 type Limiter struct {
+	// Pacer slows down the connections in a storm of calls.
+	Pacer Pacer
+
 	// limit is where a leak stops. It applies to the sum of the crowded hosts (see isCrowded). fleetLimit applies to all
 	// hosts, and is never lower.
 	limit, fleetLimit int

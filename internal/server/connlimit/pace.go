@@ -1,13 +1,75 @@
 package connlimit
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"runtime"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/tap"
 )
 
-// paceIfHTTP2 turns on the pacing in [lingeringSocket.Read] if socket uses HTTP/2. HTTP/1 needs none, because it carries
-// one request at a time. The TLS handshake must be complete.
+// A Pacer slows down the HTTP/2 connections, for gRPC and for REST, while calls pile up. Such a connection starts a
+// goroutine for each call that it reads. Clients that retry at once would start calls faster than we refuse them, and
+// thousands would wait in memory, where no limit counts them. HTTP/1 needs no pacing, because it carries one call at a time.
+//
+// Before a connection reads more, it lets the calls run that are waiting for a CPU, and waits if too many are being refused.
+type Pacer struct {
+	// MaxCalls is the limit on calls in flight. The Pacer lets more calls than that begin, so that the callers of a storm
+	// are refused, and learn of the overload. It must not change while the server runs.
+	MaxCalls int
+
+	calls atomic.Int64
+}
+
+const (
+	// spareGoroutines is how many goroutines the process may have besides one for each call that MaxCalls allows. If it has
+	// more, calls are probably waiting for a CPU.
+	spareGoroutines = 1000
+	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
+	fewCalls = 100
+	// maxSurplus is how many calls beyond MaxCalls may be on their way to a refusal.
+	maxSurplus = 200
+	// maxPause limits each wait for those calls, because they may be waiting for the keys of an identity provider.
+	maxPause = 100 * time.Millisecond
+)
+
+// Begin counts a call whose goroutine is running, until the matching call of End.
+func (p *Pacer) Begin() { p.calls.Add(1) }
+
+// End undoes [Pacer.Begin].
+func (p *Pacer) End() { p.calls.Add(-1) }
+
+// awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
+// same connection.
+func (p *Pacer) awaitSurplus() {
+	for paused := time.Duration(0); paused < maxPause && p.calls.Load() > int64(p.MaxCalls+maxSurplus); paused += time.Millisecond {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+var errClientGone = status.Error(codes.Canceled, "the client has closed the connection")
+
+// Tap is the tap handle of the gRPC server, which calls it for each new call before it reads on.
+//
+// If a client goes away in a storm, many of its calls are still unread. Tap drops them, because grpc-go would keep each one
+// in memory until it has read the last.
+func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok && p.calls.Load() > fewCalls && isReset(c.socket) {
+		return ctx, errClientGone
+	}
+	if runtime.NumGoroutine() > p.MaxCalls+spareGoroutines { // unlike a read, a call is too frequent to yield each time
+		runtime.Gosched()
+	}
+	p.awaitSurplus()
+	return ctx, nil
+}
+
+// paceIfHTTP2 turns on the pacing in [lingeringSocket.Read] if socket uses HTTP/2. The TLS handshake must be complete.
 func paceIfHTTP2(socket net.Conn) {
 	secured, ok := socket.(*tls.Conn)
 	if !ok {
@@ -18,14 +80,11 @@ func paceIfHTTP2(socket net.Conn) {
 	}
 }
 
-// Read implements [net.Conn]. A paced socket first lets other goroutines run, so that the server works on the requests that
-// it has before it reads more. Otherwise, clients that retry at once start requests faster than we refuse them, and
-// thousands wait in memory, where no limit counts them yet.
-//
-// Read doesn't wait for any request to finish, because that request may need a body or a window update from this socket.
+// Read implements [net.Conn].
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if s.isPaced.Load() {
 		runtime.Gosched()
+		s.listener.conns.Pacer.awaitSurplus()
 	}
 	return s.TCPConn.Read(p)
 }

@@ -1,13 +1,17 @@
 package connlimit
 
 import (
+	"context"
 	"crypto/tls"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -69,4 +73,60 @@ func TestHTTP1ConnectionIsNotPaced(t *testing.T) {
 	ours, _ := acceptTLS(t, "http/1.1")
 
 	require.False(t, ours.isPaced.Load())
+}
+
+func TestGRPCCallsRunWhileTheClientKeepsSending(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var pacer Pacer
+	var waiting atomic.Int64
+	var mostWaiting int64
+	for range 4 * spareGoroutines {
+		_, err := pacer.Tap(t.Context(), nil)
+		require.NoError(t, err)
+		mostWaiting = max(mostWaiting, waiting.Add(1))
+		go waiting.Add(-1)
+	}
+
+	require.Less(t, mostWaiting, int64(spareGoroutines*5/4))
+}
+
+func TestConnectionWaitsOnlyWhileThereAreTooManySurplusCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pacer := Pacer{MaxCalls: 10}
+		paused := func() time.Duration {
+			began := time.Now()
+			pacer.awaitSurplus()
+			return time.Since(began)
+		}
+
+		for range pacer.MaxCalls + maxSurplus {
+			pacer.Begin()
+		}
+		require.Zero(t, paused(), "calls in flight and some refusals must not slow down anybody")
+
+		pacer.Begin()
+		require.Equal(t, maxPause, paused())
+
+		time.AfterFunc(4500*time.Microsecond, pacer.End)
+		require.Equal(t, 5*time.Millisecond, paused())
+		require.Zero(t, paused())
+	})
+}
+
+func TestCallsOfAClientThatHasGoneAreDropped(t *testing.T) {
+	ours, theirs := acceptTLS(t, "h2")
+	ctx := context.WithValue(t.Context(), connectionKey{}, &connection{socket: ours.TCPConn})
+	var pacer Pacer
+	for range fewCalls + 1 {
+		pacer.Begin()
+	}
+	_, err := pacer.Tap(ctx, nil)
+	require.NoError(t, err)
+
+	require.NoError(t, theirs.(*net.TCPConn).SetLinger(0))
+	require.NoError(t, theirs.Close())
+	require.Eventually(t, func() bool {
+		_, err := pacer.Tap(ctx, nil)
+		return errors.Is(err, errClientGone)
+	}, time.Minute, time.Millisecond)
 }
