@@ -152,13 +152,14 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 
 	counts := detail[errdetails.ErrorInfo](err).GetMetadata()
 	n, _ := strconv.Atoi(cmp.Or(counts["denied"], counts["violations"]))
+	n -= len(violations(err)) - len(blamed) // the count includes mistakes in other fields
 	switch {
 	case blamed == nil:
 		return a
 	case a.status.Code() == codes.InvalidArgument:
 		a.Headline = plainHeadline(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
 		a.Cause = "coordsvc did not look up any of the keys."
-		a.Mistake.Text = quoted(blamed[0]) + " is not valid. " + a.Refused[0].Why
+		a.Mistake = &mistake{"keys", quoted(blamed[0]) + " is not valid. " + a.Refused[0].Why}
 	default:
 		p.requestAccess(a, kind, keys, blamed, n)
 	}

@@ -188,3 +188,9 @@ func TestCheckAgainKeepsKeysThatATextAreaCannotHold(t *testing.T) {
 		require.Equal(t, []string{"orders"}, edited.findAll(asked), path)
 	}
 }
+
+func TestInvalidKeyIsReportedBesideAnInvalidOption(t *testing.T) {
+	page := startAsOnCall(t).get("lookup?cluster=staging&keyType=SHARE&keys=orders&timeout=-1s")
+	page.requireText(t, http.StatusBadRequest, "1 key is not valid", `"orders" is not valid.`)
+	require.Equal(t, []string{"keys"}, page.findAll(`data-field="(.*?)"`))
+}
