@@ -82,10 +82,7 @@ func (p *page) failure(err error) *answer {
 	case s.Code() == codes.InvalidArgument, s.Code() == codes.NotFound:
 		a.Tone = warn
 		if list := violations(err); list != nil {
-			a.Mistake = p.mistakeAt(list[0].GetField(), sentence(list[0].GetDescription()))
-		}
-		if a.Mistake != nil { // the API's message also has the field's name, which the user doesn't know
-			a.Cause = a.Mistake.Text
+			p.describeViolation(a, list[0])
 		}
 	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
 		a.status = s
@@ -121,6 +118,16 @@ func (p *page) mistakeAt(name, text string) *mistake {
 		return nil
 	}
 	return &mistake{field.JSONName(), text}
+}
+
+// describeViolation replaces the API's message, which begins with a field name such as node_ids, wherever the user can do
+// without that name: the text is shown at the form's field, or it is about a list, and so names the wrong entry.
+func (p *page) describeViolation(a *answer, v *errdetails.BadRequest_FieldViolation) {
+	text := sentence(v.GetDescription())
+	a.Mistake = p.mistakeAt(v.GetField(), text)
+	if field := requestField(v.GetField()); a.Mistake != nil || field != nil && field.IsList() {
+		a.Cause = text
+	}
 }
 
 // failureAbout is like [page.failure], but uses the given headline if the API has rejected a broker or a partition.

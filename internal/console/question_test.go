@@ -194,3 +194,14 @@ func TestInvalidKeyIsReportedBesideAnInvalidOption(t *testing.T) {
 	page.requireText(t, http.StatusBadRequest, "1 key is not valid", `"orders" is not valid.`)
 	require.Equal(t, []string{"keys"}, page.findAll(`data-field="(.*?)"`))
 }
+
+func TestMistakeInAnOptionDoesNotBeginWithTheNameOfAnAPIField(t *testing.T) {
+	c := startAsOnCall(t)
+	for path, text := range map[string]string{
+		"ok-to-stop?racks=zz":      `No running broker is in the rack "zz".`,
+		"brokers?ignoreTopics=a/b": `"a/b" is not a topic name or a pattern`,
+		"partitions?nodeIds=99":    "coordsvc can't find broker 99",
+	} {
+		c.get(path+"&cluster=staging").requireText(t, http.StatusBadRequest, "The request is not valid "+text)
+	}
+}
