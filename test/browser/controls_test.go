@@ -110,6 +110,7 @@ func TestMistakeIsShownAtItsField(t *testing.T) {
 		{"explain?keyType=SHARE&", "key", "orders", `"orders" is not valid.`},
 		{"ok-to-stop?ignoreQuorum=true&", "hosts", "nowhere", "nowhere"},
 		{"ok-to-stop?ignoreQuorum=true&", "hosts", "99", "99"},
+		{"ok-to-stop?nodeIds=1&ignoreQuorum=true&", "hosts", "99", "no broker 99"},
 		{"ok-to-stop?nodeIds=1&ignoreQuorum=true&", "ignoreTopics", "a/b", "a/b"},
 	} {
 		for _, width := range []int64{390, 1280} {
