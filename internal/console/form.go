@@ -87,7 +87,7 @@ func (p *page) HiddenFields() url.Values {
 			hidden[name] = values
 		}
 	}
-	if !slices.Equal(p.keys, linesOf(p.keys)) {
+	if !slices.Equal(p.keys, asSubmitted(p.keys)) {
 		hidden.Set(exactKeysField, url.Values{"keys": p.keys}.Encode())
 	}
 	return hidden

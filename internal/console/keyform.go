@@ -26,7 +26,7 @@ type keyForm struct {
 }
 
 // exactKeysField is a hidden field with the keys of the page, if its text area can't hold them: a key from a link may be
-// blank, or have a line break.
+// blank, or have a line break or a NUL byte.
 const exactKeysField = "exactKeys"
 
 // readKeys sets p.keys to the keys in the question, without duplicates. In a link, each value is one key. In a form, each
@@ -36,7 +36,7 @@ func (p *page) readKeys() {
 	if p.r.Method == http.MethodPost {
 		exact, _ := url.ParseQuery(p.params.Get(exactKeysField)) // the page itself has encoded them
 		p.params.Del(exactKeysField)
-		if keys = linesOf(keys); slices.Equal(keys, linesOf(exact["keys"])) {
+		if keys = linesOf(keys); slices.Equal(keys, asSubmitted(exact["keys"])) {
 			keys = exact["keys"]
 		}
 	}
@@ -66,6 +66,11 @@ func linesOf(texts []string) []string {
 	text := strings.TrimPrefix(strings.Join(texts, "\n"), "\ufeff")
 	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
 	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+}
+
+// asSubmitted returns the lines that a browser submits if a form shows these keys. HTML can't hold a NUL byte.
+func asSubmitted(keys []string) []string {
+	return linesOf([]string{strings.ReplaceAll(strings.Join(keys, "\n"), "\x00", "\ufffd")})
 }
 
 // putOn fills the form with the page's keys, and puts it on the page.

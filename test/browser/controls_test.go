@@ -86,7 +86,7 @@ func TestCheckAgainRepeatsTheQuestionOnEveryScreen(t *testing.T) {
 	for _, path := range []string{
 		"lookup?cluster=staging&nodeIds=1,2", "lookup?cluster=staging&keys=a&keys=b", "explain?cluster=staging&key=orders",
 		"brokers?cluster=staging&sort=-rack&ignoreTopics=x", "ok-to-stop?cluster=staging&racks=a", "partitions?cluster=staging&keyType=GROUP&nodeIds=2",
-		"keys?cluster=staging&pageSize=5&page=2",
+		"keys?cluster=staging&pageSize=5&page=2", "explain?cluster=staging&key=a%00b", "lookup?cluster=staging&keys=a%0Ab&keys=%20&keys=%00",
 	} {
 		b.open("/console/" + path)
 		shown := func() []string { return b.visibleTexts("h1, .options, .pager b, tbody th") }
