@@ -13,7 +13,7 @@ import (
 type control struct {
 	Text string
 	// Changes is a query string, which the browser submits as changesField. Its parameter withoutParam names the
-	// parameters to remove from the form, and the others are added.
+	// parameters to remove from the form, and the others are added unless the form has them.
 	Changes string
 }
 
@@ -34,7 +34,12 @@ func (p *page) applyChanges() {
 	}
 	changes.Del(withoutParam)
 	for name, values := range changes {
-		p.params[name] = append(p.params[name], values...)
+		typed := slices.Sorted(slices.Values(splitWords(p.params[name])))
+		for _, value := range values {
+			if _, isTyped := slices.BinarySearch(typed, value); !isTyped {
+				p.params.Add(name, value)
+			}
+		}
 	}
 }
 

@@ -205,3 +205,10 @@ func TestMistakeInAnOptionDoesNotBeginWithTheNameOfAnAPIField(t *testing.T) {
 		c.get(path+"&cluster=staging").requireText(t, http.StatusBadRequest, "The request is not valid "+text)
 	}
 }
+
+func TestSuggestedExceptionThatTheUserHasTypedIsAddedOnce(t *testing.T) {
+	simulate(t, consoletest.Start, func(t *testing.T, c client) {
+		page := c.press(c.get("lookup?cluster=retired"), "Check again, ignoring broker 4", url.Values{"ignoreBrokers": {"4"}})
+		require.Equal(t, []string{"4"}, c.formOf(page).fields["ignoreBrokers"])
+	})
+}
