@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -165,7 +166,8 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	}
 	if e.GetDescription().GetExistsAsOtherType() {
 		other := s.Kind.other()
-		section.Problem.Control = lookingUp("Look up the "+other.Noun+english.Form(len(same), "", "s"), other, keysOf(same))
+		question := url.Values{"keyType": {other.Type.String()}, "keys": keysOf(same)}
+		section.Problem.Control = replacing("Look up the "+other.Noun+english.Form(len(same), "", "s"), question)
 	}
 	if f.name == notAllowed {
 		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)

@@ -3,14 +3,13 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // keyNotes returns one notice for each kind of likely mistake in the keys, such as quotes or a list on one line.
-func (f *keyForm) keyNotes(results []*result) (notes []notice) {
+func keyNotes(results []*result) (notes []notice) {
 	var kinds []keytext.Warning
 	affected := map[string][]string{} // the keys, by their problem
 	keys := keysOf(results)
@@ -30,7 +29,7 @@ func (f *keyForm) keyNotes(results []*result) (notes []notice) {
 		switch {
 		case w.Problem == keytext.ListProblem:
 			note.Text = "coordsvc treats each line as one key."
-			note.Control = f.split(affected[w.Problem])
+			note.Control = splitting(affected[w.Problem])
 		case w.Advice == keytext.ListAdvice:
 			note.Text = "coordsvc treats each line as one key, so remove the lines that are not keys."
 		}
@@ -48,23 +47,26 @@ func subjectFor(keys []string) string {
 	return english.Form(len(keys), "", "Each of ") + english.Some(names, len(names), len(keys))
 }
 
-// split returns a control that looks up the form's keys, with each of the given lists split into its words.
-func (f *keyForm) split(lists []string) *control {
-	var keys []string
-	for _, key := range f.Keys {
-		if slices.Contains(lists, key) {
-			keys = append(keys, keytext.Words(key)...)
-		} else {
-			keys = append(keys, key)
-		}
-	}
-	return lookingUp("Look up the names separately", f.Kind, keys)
-}
+// splitParam names the lines of a submitted form that are lists, and must be split into their words.
+const splitParam = "split"
 
-// lookingUp returns a control that looks up the keys, or nil if there are none.
-func lookingUp(text string, kind *keyKind, keys []string) *control {
-	if len(keys) == 0 {
+// splitting returns a control that splits the lists, or nil if they have no words.
+func splitting(lists []string) *control {
+	if splitLists(lists, lists) == nil {
 		return nil
 	}
-	return replacing(text, url.Values{"keyType": {kind.Type.String()}, "keys": {strings.Join(keys, "\n")}, "key": nil})
+	return &control{"Look up the names separately", url.Values{splitParam: lists}.Encode()}
+}
+
+// splitLists returns the keys, with the words of each of the given lists in its place.
+func splitLists(keys, lists []string) (split []string) {
+	lists = slices.Sorted(slices.Values(lists))
+	for _, key := range keys {
+		if _, isList := slices.BinarySearch(lists, key); isList {
+			split = append(split, keytext.Words(key)...)
+		} else {
+			split = append(split, key)
+		}
+	}
+	return split
 }

@@ -35,10 +35,12 @@ func (p *page) readKeys() {
 	keys := slices.Concat(p.params["keys"], p.params["key"])
 	if p.r.Method == http.MethodPost {
 		exact, _ := url.ParseQuery(p.params.Get(exactKeysField)) // the page itself has encoded them
-		p.params.Del(exactKeysField)
 		if keys = linesOf(keys); slices.Equal(keys, asSubmitted(exact["keys"])) {
 			keys = exact["keys"]
 		}
+		keys = splitLists(keys, p.params[splitParam])
+		p.params.Del(exactKeysField)
+		p.params.Del(splitParam)
 	}
 
 	seen := map[string]bool{}
@@ -121,7 +123,7 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coord
 		return p.lookupFailure(err, f.Kind, f.Keys)
 	}
 	a := buildAnswer(resp.GetResults())
-	a.Notices = append(a.Notices, f.keyNotes(resp.GetResults())...)
+	a.Notices = append(a.Notices, keyNotes(resp.GetResults())...)
 	if len(f.Text()) <= maxCommandBytes {
 		body, _ := apicodec.MarshalJSON(&f.req) // can't fail, because the lookup has validated the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))

@@ -82,6 +82,10 @@ func TestNamesAreLookedUpSeparately(t *testing.T) {
 	b.press("Look up the names separately", "Both groups have a coordinator")
 	require.Equal(t, "my group\norders", b.typed("keys"))
 
+	b.open("/console/lookup?keys=orders+payments")
+	b.load(fill("#keys", "my group\norders payments\ncheckout"), clickOn("Look up the names separately"))
+	require.Equal(t, "my group\norders\npayments\ncheckout", b.typed("keys"), "the lines that the user has added remain")
+
 	names := democluster.Names(200)
 	for _, path := range []string{"lookup", "explain"} {
 		b.open("/console/" + path)
