@@ -156,3 +156,11 @@ func TestSecondClickOnAColumnReversesTheOrder(t *testing.T) {
 		require.Equal(t, first, third, column)
 	}
 }
+
+func TestCheckAgainMovesTheFocusToTheAnswerForALongList(t *testing.T) {
+	b := signedIn(t, "/console/lookup?cluster=prod-eu")
+	b.load(fill("#keys", strings.Join(democluster.Names(300), "\n")), click("#question button"))
+	b.load(clickOn("Check again"))
+	require.Contains(t, b.text(".checked"), "too long to fit in a URL")
+	b.awaitFocus("#answer")
+}

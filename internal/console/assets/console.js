@@ -30,7 +30,7 @@ if (address) {
   const isSent = (field) => field.defaultChecked || !["checkbox", "radio", "submit", "fieldset"].includes(field.type);
   const fields = form && [...form.elements].filter(isSent).map((field) => [field.name, field.defaultValue]);
   const state = { fields, isSignIn: !question };
-  history.replaceState(state, "", address);
+  history.replaceState(state, "", question ? address + location.hash : address); // #answer moves the focus
   addEventListener("hashchange", () => history.replaceState(state, "")); // a jump within the page adds an entry
 } else if (history.state?.fields && (history.state.isSignIn || document.querySelector("[data-resend]"))) {
   const form = Object.assign(document.createElement("form"), { method: "post", action: location.pathname + location.search + "#answer" });
