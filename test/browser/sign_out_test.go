@@ -84,3 +84,16 @@ func TestQuestionSurvivesAWrongToken(t *testing.T) {
 		}
 	}
 }
+
+func TestFormThatWaitedForASignInDoesNotReturnAfterSignOut(t *testing.T) {
+	b := signedIn(t, "/console/lookup?cluster=staging")
+	b.endSession()
+	b.load(fill("#keys", "billing-daily"), click("#question button"))
+	b.signIn(consoletest.OnCall)
+	b.follow(signOut, "Sign in")
+	for range 2 {
+		b.travel("back", "Sign in")
+	}
+	require.Contains(t, run(b, chromedp.Location()), "resend=true")
+	require.NotContains(t, eval[string](b, "document.documentElement.outerHTML"), "billing-daily")
+}

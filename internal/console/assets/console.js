@@ -22,17 +22,21 @@ addEventListener("pageshow", (event) => {
 
 // The response to a POST can't be reloaded without a prompt. So keep its form in the history, under
 // a URL that can be reloaded, and submit the form again from there (see resend.go). A question that
-// was asked while signed in must not return on the sign-in page.
+// was asked while signed in must not return on the sign-in page. Nor must one that was waiting for a
+// sign-in, once the user has signed out in any tab.
+const signedOutKey = "coordsvc-signed-out-at";
+document.querySelector(".account form")?.addEventListener("submit", () => localStorage.setItem(signedOutKey, Date.now()));
+const awaitsSignIn = ({ signInAt }) => signInAt && signInAt > Number(localStorage.getItem(signedOutKey));
 const question = document.getElementById("question");
 const address = document.body.dataset.address;
 if (address) {
   const form = question ?? document.querySelector("form:has([name=pending])");
   const isSent = (field) => field.defaultChecked || !["checkbox", "radio", "submit", "fieldset"].includes(field.type);
   const fields = form && [...form.elements].filter(isSent).map((field) => [field.name, field.defaultValue]);
-  const state = { fields, isSignIn: !question };
+  const state = { fields, signInAt: question ? null : Date.now() };
   history.replaceState(state, "", question ? address + location.hash : address); // #answer moves the focus
   addEventListener("hashchange", () => history.replaceState(state, "")); // a jump within the page adds an entry
-} else if (history.state?.fields && (history.state.isSignIn || document.querySelector("[data-resend]"))) {
+} else if (history.state?.fields && (document.querySelector("[data-resend]") || awaitsSignIn(history.state))) {
   const form = Object.assign(document.createElement("form"), { method: "post", action: location.pathname + location.search + "#answer" });
   for (const [name, value] of history.state.fields) {
     form.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
