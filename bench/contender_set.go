@@ -7,9 +7,6 @@ import (
 // connectionsOfCallers is the number of gRPC connections that the callers share.
 const connectionsOfCallers = 4
 
-// logQuiet holds the flags that turn off coordsvc's per-call log, because the other measured services have none.
-var logQuiet = []string{"--log-level", "warn"}
-
 // A contenderSet starts the services and clients that are compared on one cluster, and stops them together.
 type contenderSet struct {
 	b       *bench
@@ -50,7 +47,7 @@ func (set *contenderSet) coordsvc(name string, connections int, flags ...string)
 
 // oneThread adds a coordsvc instance that runs with GOMAXPROCS=1.
 func (set *contenderSet) oneThread(connections int) *contender {
-	return set.coordsvcWith([]string{"GOMAXPROCS=1"}, "GOMAXPROCS=1", connections, logQuiet...)
+	return set.coordsvcWith([]string{"GOMAXPROCS=1"}, "GOMAXPROCS=1", connections)
 }
 
 func (set *contenderSet) coordsvcWith(env []string, name string, connections int, flags ...string) *contender {

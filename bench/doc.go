@@ -10,9 +10,9 @@
 //	go -C bench test . -run Pages -update
 //
 // A contender is coordsvc or an alternative to it. The order of the contenders changes between rounds. Each server runs in
-// its own process, and each caller waits for a response before its next call. coordsvc logs only warnings, because the
-// alternatives don't log each call. One extra contender, named "log.level info", runs coordsvc with a log line for each
-// call. The brokers have the JVM settings of Kafka's start script, and are warmed up first.
+// its own process, and each caller waits for a response before its next call. coordsvc has its default settings, so it logs
+// each call, although the alternatives don't. One extra contender, named "log.level warn", logs no calls either. The
+// brokers have the JVM settings of Kafka's start script, and are warmed up first.
 //
 // bench is a separate module so that coordsvc doesn't inherit its dependencies. It runs only on Linux, because it reads
 // the CPU time of other processes.

@@ -81,7 +81,7 @@ func (b *bench) callsOn(size clusterSize) error {
 		found[what][f] = append(found[what][f], value)
 	}
 	for range b.rounds {
-		s, err := startCoordsvc(b.program, c.Addrs()[:1], []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
+		s, err := startCoordsvc(b.program, c.Addrs()[:1], []string{"GOMEMLIMIT=" + podHeap})
 		if err != nil {
 			return err
 		}

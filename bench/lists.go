@@ -178,7 +178,7 @@ func listWithKadm(broker string) error {
 
 // inPod runs the callback against a new local coordsvc process that has the GOMEMLIMIT of a 256 MiB Kubernetes Pod.
 func (b *bench) inPod(c *largeCluster, use func(*server) error) error {
-	s, err := startCoordsvc(b.program, c.Addrs(), []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
+	s, err := startCoordsvc(b.program, c.Addrs(), []string{"GOMEMLIMIT=" + podHeap})
 	if err != nil {
 		return err
 	}

@@ -44,6 +44,7 @@ const (
 	p99           figure = "p99"         // ms
 	serverCPU     figure = "service CPU" // µs per key
 	brokersCPU    figure = "broker CPU"  // µs per key
+	totalCPU      figure = "total CPU"   // µs per key, of the service and the brokers
 	requestsPer   figure = "requests"    // FindCoordinator requests per key
 	peakMemory    figure = "memory"      // MiB
 	keysAnswered  figure = "keys"
@@ -93,6 +94,7 @@ func run(c *cluster, x *contender, l load, keys *keyset) (figures, error) {
 		f[what] = (value - before[what]) / n
 	}
 	if x.server != nil {
+		f[totalCPU] = f[serverCPU] + f[brokersCPU]
 		if f[peakMemory], err = memory(x.server.cmd.Process.Pid, residentPeak); err != nil {
 			return nil, err
 		}

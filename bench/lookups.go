@@ -53,7 +53,7 @@ func (b *bench) onKafka(ctx context.Context, s setup, measurements ...func(*clus
 func (b *bench) compareWithKadm(name string, c *cluster, l load, others func(*contenderSet)) error {
 	set := &contenderSet{b: b, c: c}
 	defer set.stop()
-	set.coordsvc(ourName, connectionsOfCallers, logQuiet...)
+	set.coordsvc(ourName, connectionsOfCallers)
 	set.service(kadmService, connectionsOfCallers)
 	if others != nil {
 		others(set)
@@ -65,10 +65,17 @@ func (b *bench) compareWithKadm(name string, c *cluster, l load, others func(*co
 }
 
 func (b *bench) oneKey(c *cluster) error {
-	return b.compareWithKadm("one key", c, b.load(1, 1), func(set *contenderSet) {
-		set.rest("REST")
-		set.direct("direct kgo", 1, false)
-	})
+	set := &contenderSet{b: b, c: c}
+	defer set.stop()
+	set.coordsvc(ourName, connectionsOfCallers)
+	set.rest("REST")
+	set.coordsvc("log.level warn", connectionsOfCallers, "--log-level", "warn")
+	set.service(kadmService, connectionsOfCallers)
+	set.direct("direct kgo", 1, false)
+	if set.err != nil {
+		return set.err
+	}
+	return b.compareLatency("one key", c, set.members...)
 }
 
 func (b *bench) manyCallers(c *cluster) error {
@@ -79,7 +86,7 @@ func (b *bench) manyCallers(c *cluster) error {
 		set.direct("direct kgo", 64, false)
 		set.service(noopService, connectionsOfCallers)
 		set.oneThread(connectionsOfCallers)
-		set.coordsvc("log.level info", connectionsOfCallers)
+		set.coordsvc("log.level warn", connectionsOfCallers, "--log-level", "warn")
 	}); err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (b *bench) residentUnder(c *cluster, l load) (float64, error) {
 	b.progress("memory: %d callers, %d keys", l.callers, l.keys)
 	set := &contenderSet{b: b, c: c}
 	defer set.stop()
-	x := set.coordsvc("coordsvc", connectionsOfCallers, logQuiet...)
+	x := set.coordsvc("coordsvc", connectionsOfCallers)
 	if set.err != nil {
 		return 0, set.err
 	}

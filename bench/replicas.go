@@ -24,7 +24,7 @@ func (b *bench) deploy(c *cluster, replicas int) (*deployment, error) {
 		}
 	}
 	for range replicas {
-		s, err := startCoordsvc(b.program, c.bootstrap, nil, logQuiet...)
+		s, err := startCoordsvc(b.program, c.bootstrap, nil)
 		if err != nil {
 			d.stop()
 			return nil, err
