@@ -114,6 +114,7 @@ func storm(b *testing.B, protocol stormProtocol, cause string, clients int) {
 	reportPeak(b, service.peakRSS(b))
 	b.ReportMetric(float64(ended[codes.OK].Load()), "answered")
 	b.ReportMetric(float64(ended[codes.ResourceExhausted].Load()+ended[codes.Unauthenticated].Load()), "refused")
+	b.ReportMetric(float64(ended[codes.DeadlineExceeded].Load()+ended[codes.Unavailable].Load()), "late") // includes the last round
 }
 
 // lowerPriority gives the service less CPU time than its callers, as in a Pod. On Linux, each thread has its own priority.

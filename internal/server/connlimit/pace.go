@@ -27,14 +27,15 @@ type Pacer struct {
 }
 
 const (
-	// spareGoroutines is how many goroutines the process may have besides one for each call that MaxCalls allows. If it has
-	// more, calls are probably waiting for a CPU.
-	spareGoroutines = 1000
+	// spareGoroutines is how many goroutines the process may have besides one for each call in flight. If it has more, calls
+	// are probably waiting for a CPU. A limit above usualMaxCalls doesn't raise that threshold, because a storm of calls that
+	// are refused for another reason, such as their token, never reaches it.
+	spareGoroutines, usualMaxCalls = 1000, 2000
 	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
 	fewCalls = 100
 	// maxSurplus is how many calls beyond MaxCalls may be on their way to a refusal.
 	maxSurplus = 200
-	// maxPause limits each wait for those calls, because they may be waiting for the keys of an identity provider.
+	// maxPause limits each wait for those calls, so that no connection stands still if they are stuck.
 	maxPause = 100 * time.Millisecond
 )
 
@@ -47,7 +48,11 @@ func (p *Pacer) End() { p.calls.Add(-1) }
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
 // same connection.
 func (p *Pacer) awaitSurplus() {
-	for paused := time.Duration(0); paused < maxPause && p.calls.Load() > int64(p.MaxCalls+maxSurplus); paused += time.Millisecond {
+	hasSurplus := func() bool { return p.calls.Load() > int64(p.MaxCalls+maxSurplus) }
+	if !hasSurplus() {
+		return
+	}
+	for end := time.Now().Add(maxPause); hasSurplus() && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -59,10 +64,12 @@ var errClientGone = status.Error(codes.Canceled, "the client has closed the conn
 // If a client goes away in a storm, many of its calls are still unread. Tap drops them, because grpc-go would keep each one
 // in memory until it has read the last.
 func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
-	if c, ok := ctx.Value(connectionKey{}).(*connection); ok && p.calls.Load() > fewCalls && isReset(c.socket) {
+	isBusy := runtime.NumGoroutine() > min(p.MaxCalls, usualMaxCalls)+spareGoroutines
+	mayBeStorm := isBusy || p.calls.Load() > fewCalls
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok && mayBeStorm && isReset(c.socket) {
 		return ctx, errClientGone
 	}
-	if runtime.NumGoroutine() > p.MaxCalls+spareGoroutines { // unlike a read, a call is too frequent to yield each time
+	if isBusy { // unlike a read, a call is too frequent to yield each time
 		runtime.Gosched()
 	}
 	p.awaitSurplus()

@@ -7,15 +7,22 @@ import (
 	"syscall"
 )
 
-// isReset reports whether the client has reset the connection. Data that has arrived before can still be read.
+// isReset reports whether the client has reset the connection, or we have closed it. Data that has arrived before a reset
+// can still be read.
 func isReset(socket net.Conn) bool {
 	file, ok := socket.(syscall.Conn)
 	if !ok {
 		return false
 	}
 	raw, err := file.SyscallConn()
-	if err == nil {
-		_ = raw.Control(func(fd uintptr) { _, err = syscall.Getpeername(int(fd)) }) // fails only if we have closed the socket
+	if err != nil {
+		return true
 	}
-	return err != nil
+
+	hasPeer := false
+	_ = raw.Control(func(fd uintptr) { // doesn't run if we have closed the socket
+		_, err := syscall.Getpeername(int(fd))
+		hasPeer = err == nil
+	})
+	return !hasPeer
 }
