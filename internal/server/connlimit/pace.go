@@ -24,13 +24,16 @@ type Pacer struct {
 	MaxCalls int
 
 	calls atomic.Int64
+	// ofConnections is how many goroutines the open connections have even without a call.
+	ofConnections atomic.Int64
 }
 
 const (
-	// spareGoroutines is how many goroutines the process may have besides one for each call in flight. If it has more, calls
-	// are probably waiting for a CPU. A limit above usualMaxCalls doesn't raise that threshold, because a storm of calls that
-	// are refused for another reason, such as their token, never reaches it.
-	spareGoroutines, usualMaxCalls = 1000, 2000
+	// spareGoroutines is how many goroutines the process may have besides those of the connections and of the calls that
+	// have begun. If it has more, further calls are probably waiting for a CPU.
+	spareGoroutines = 500
+	// stormReadBytes limits a read while the server is busy, because a compressed request takes only a few bytes.
+	stormReadBytes = 512
 	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
 	fewCalls = 100
 	// maxSurplus is how many calls beyond MaxCalls may be on their way to a refusal.
@@ -44,6 +47,16 @@ func (p *Pacer) Begin() { p.calls.Add(1) }
 
 // End undoes [Pacer.Begin].
 func (p *Pacer) End() { p.calls.Add(-1) }
+
+// goroutinesByPort has the usual number of goroutines of an idle connection. A gRPC channel often has a health stream.
+var goroutinesByPort = map[Port]int64{GRPCPort: 4, RESTPort: 2}
+
+// isBusy reports whether the limit on calls is reached, or whether calls are waiting for a CPU.
+func (p *Pacer) isBusy() bool {
+	calls := p.calls.Load()
+	others := int64(runtime.NumGoroutine()) - calls - p.ofConnections.Load()
+	return calls >= int64(p.MaxCalls) || others > spareGoroutines
+}
 
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
 // same connection.
@@ -64,7 +77,7 @@ var errClientGone = status.Error(codes.Canceled, "the client has closed the conn
 // If a client goes away in a storm, many of its calls are still unread. Tap drops them, because grpc-go would keep each one
 // in memory until it has read the last.
 func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
-	isBusy := runtime.NumGoroutine() > min(p.MaxCalls, usualMaxCalls)+spareGoroutines
+	isBusy := p.isBusy()
 	mayBeStorm := isBusy || p.calls.Load() > fewCalls
 	if c, ok := ctx.Value(connectionKey{}).(*connection); ok && mayBeStorm && isReset(c.socket) {
 		return ctx, errClientGone
@@ -90,8 +103,12 @@ func paceIfHTTP2(socket net.Conn) {
 // Read implements [net.Conn].
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if s.isPaced.Load() {
+		pacer := &s.listener.conns.Pacer
 		runtime.Gosched()
-		s.listener.conns.Pacer.awaitSurplus()
+		pacer.awaitSurplus()
+		if pacer.isBusy() {
+			p = p[:min(len(p), stormReadBytes)]
+		}
 	}
 	return s.TCPConn.Read(p)
 }

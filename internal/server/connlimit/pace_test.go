@@ -77,7 +77,7 @@ func TestHTTP1ConnectionIsNotPaced(t *testing.T) {
 
 func TestGRPCCallsRunWhileTheClientKeepsSending(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	var pacer Pacer
+	pacer := Pacer{MaxCalls: 2000}
 	var waiting atomic.Int64
 	var mostWaiting int64
 	for range 4 * spareGoroutines {
@@ -116,7 +116,7 @@ func TestConnectionWaitsOnlyWhileThereAreTooManySurplusCalls(t *testing.T) {
 func TestCallsOfAClientThatHasGoneAreDropped(t *testing.T) {
 	ours, theirs := acceptTLS(t, "h2")
 	ctx := context.WithValue(t.Context(), connectionKey{}, &connection{socket: ours.TCPConn})
-	var pacer Pacer
+	pacer := Pacer{MaxCalls: 2000}
 	for range fewCalls + 1 {
 		pacer.Begin()
 	}
@@ -129,4 +129,15 @@ func TestCallsOfAClientThatHasGoneAreDropped(t *testing.T) {
 		_, err := pacer.Tap(ctx, nil)
 		return errors.Is(err, errClientGone)
 	}, time.Minute, time.Millisecond)
+}
+
+func TestPacerCountsTheGoroutinesOfAConnectionUntilItCloses(t *testing.T) {
+	ours, _ := acceptTLS(t, "h2")
+	conns := ours.listener.conns
+	require.Equal(t, goroutinesByPort[RESTPort], conns.Pacer.ofConnections.Load())
+
+	for range 2 {
+		conns.ConnState(ours, http.StateClosed)
+		require.Zero(t, conns.Pacer.ofConnections.Load())
+	}
 }
