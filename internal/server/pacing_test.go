@@ -31,8 +31,9 @@ func TestStuckCallsSlowDownAConnectionButStuckHealthChecksDoNot(t *testing.T) {
 
 			release := make(chan struct{})
 			stuck := func(context.Context, any) (any, error) { return <-release, nil }
+			info := &grpc.UnaryServerInfo{FullMethod: method}
 			for range 500 {
-				go func() { _, _ = pacing(pacer).unaryStep(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: method}, stuck) }()
+				go func() { _, _ = pacing(pacer).unaryStep(t.Context(), nil, info, stuck) }()
 			}
 			require.Equal(t, slowsDown, pauses(), method)
 

@@ -26,6 +26,8 @@ type Pacer struct {
 	calls atomic.Int64
 	// ofConnections is how many goroutines the open connections have even without a call.
 	ofConnections atomic.Int64
+	// surplusEnded is closed when there are few enough calls again. It is nil unless a connection has been waiting for that.
+	surplusEnded atomic.Pointer[chan struct{}]
 }
 
 const (
@@ -46,7 +48,16 @@ const (
 func (p *Pacer) Begin() { p.calls.Add(1) }
 
 // End undoes [Pacer.Begin].
-func (p *Pacer) End() { p.calls.Add(-1) }
+func (p *Pacer) End() {
+	if p.calls.Add(-1) != p.mostCalls() {
+		return
+	}
+	if ended := p.surplusEnded.Swap(nil); ended != nil {
+		close(*ended)
+	}
+}
+
+func (p *Pacer) mostCalls() int64 { return int64(p.MaxCalls + maxSurplus) }
 
 // goroutinesByPort has the usual number of goroutines of an idle connection. A gRPC channel often has a health stream.
 var goroutinesByPort = map[Port]int64{GRPCPort: 4, RESTPort: 2}
@@ -61,12 +72,18 @@ func (p *Pacer) isBusy() bool {
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
 // same connection.
 func (p *Pacer) awaitSurplus() {
-	hasSurplus := func() bool { return p.calls.Load() > int64(p.MaxCalls+maxSurplus) }
-	if !hasSurplus() {
+	if p.calls.Load() <= p.mostCalls() {
 		return
 	}
-	for end := time.Now().Add(maxPause); hasSurplus() && time.Now().Before(end); {
-		time.Sleep(time.Millisecond)
+
+	p.surplusEnded.CompareAndSwap(nil, new(make(chan struct{})))
+	ended := p.surplusEnded.Load()
+	if ended == nil || p.calls.Load() <= p.mostCalls() { // the surplus has ended meanwhile
+		return
+	}
+	select {
+	case <-*ended:
+	case <-time.After(maxPause):
 	}
 }
 

@@ -107,7 +107,7 @@ func TestConnectionWaitsOnlyWhileThereAreTooManySurplusCalls(t *testing.T) {
 		pacer.Begin()
 		require.Equal(t, maxPause, paused())
 
-		time.AfterFunc(4500*time.Microsecond, pacer.End)
+		time.AfterFunc(5*time.Millisecond, pacer.End)
 		require.Equal(t, 5*time.Millisecond, paused())
 		require.Zero(t, paused())
 	})
