@@ -110,9 +110,9 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.EqualValues(t, 3, counted(resp))
 	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetAdvice(), "add an exception for the partition count")
 	for _, what := range resp.GetNotSeen() {
-		require.Regexp(t, "transactional ids|the number of partitions|whether the leaders serve", what)
+		require.Regexp(t, `transactional ids|the number of partitions|whether the leaders serve|^whether it has \w+ on TOPIC \*`, what)
 	}
-	require.NotEmpty(t, resp.GetNotSeen())
+	require.Contains(t, notSeen(resp), "whether it has DESCRIBE on TOPIC *", "only a user topic can prove this ACL, and there is none yet")
 	user.expect("SAFE", "2", "--ignore-partition-count")
 
 	admin.allow(kmsg.ACLResourceTypeGroup, "*", kmsg.ACLOperationDescribe)
