@@ -172,20 +172,6 @@ func (a *Authenticator) Run(ctx context.Context, every time.Duration, logger *sl
 	running.Wait()
 }
 
-// Errors returns the current error of each setting that Run keeps up to date, keyed by the setting's name.
-// An error says why a changed file cannot be used, or why the OIDC issuer's keys cannot be fetched. A
-// setting that works has a nil entry.
-func (a *Authenticator) Errors() map[string]error {
-	errs := map[string]error{}
-	for _, v := range a.watched {
-		errs[v.Files()[0].Setting] = v.Status().Err
-	}
-	if a.jwts != nil {
-		errs["auth.oidc.issuer"] = a.jwts.keys.status()
-	}
-	return errs
-}
-
 // Credentials are what a caller has sent.
 type Credentials struct {
 	Authorization []string             // the values of the Authorization header

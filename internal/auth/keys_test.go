@@ -108,7 +108,7 @@ func TestShutdownNeitherBlamesTheIssuerNorLeavesCallsWaiting(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		stop()
 		a.Run(ctx, time.Hour, slog.New(slog.DiscardHandler))
-		require.NoError(t, a.Errors()["auth.oidc.issuer"])
+		require.NoError(t, a.jwts.keys.status())
 
 		token := tokenFor(t, a, newKey(t, "1", jose.ES256), time.Hour)
 		_, cause := authenticate(t.Context(), a, token)

@@ -136,7 +136,8 @@ func TestCredentialsAreIgnoredIfAuthenticationIsOff(t *testing.T) {
 	caller, err := a.Authenticate(t.Context(), Credentials{Authorization: []string{"Basic whatever"}})
 	require.NoError(t, err)
 	require.Empty(t, caller.String())
-	require.Empty(t, a.Errors())
+	require.Empty(t, a.watched)
+	require.Nil(t, a.jwts)
 }
 
 func TestIncompleteAuthSettingsAreRejected(t *testing.T) {

@@ -138,17 +138,3 @@ func (s *Server) Certificate() (c Certificate, ok bool) {
 	}
 	return Certificate{NotAfter: s.access.tls.Get().leaf.NotAfter, Loaded: s.access.tls.Status().Loaded}, true
 }
-
-// ReloadErrors returns the outcome of the latest reloads of the TLS files, the auth files and the OIDC issuer's keys. It
-// maps a setting's name to the error, or to nil for success. The certificate and its key are loaded together, so they
-// share the entry tls.cert-file. After an error, the server keeps using what it had loaded before.
-func (s *Server) ReloadErrors() map[string]error {
-	errs := s.access.auth.Errors()
-	if s.access.tls != nil {
-		errs["tls.cert-file"] = s.access.tls.Status().Err
-	}
-	if s.access.clients != nil {
-		errs["tls.client-ca-file"] = s.access.clients.Status().Err
-	}
-	return errs
-}

@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
@@ -64,11 +63,9 @@ func TestServerCertificateIsReloadedOnGRPCAndRESTPorts(t *testing.T) {
 	eventually(t, func() bool { return shows(second) })
 
 	folder.swap(t, []byte("no certificate"), second.key) // the server must keep the last valid certificate
-	eventually(t, func() bool { return r.ReloadErrors()["tls.cert-file"] != nil })
+	eventually(t, func() bool { return strings.Contains(r.log.String(), "changed files cannot be used") })
 	require.True(t, shows(second))
-	var fault *reload.Error
-	require.ErrorAs(t, r.ReloadErrors()["tls.cert-file"], &fault)
-	require.Equal(t, "tls.cert-file", fault.Setting)
+	require.Contains(t, r.log.String(), `"error":"tls.cert-file: `)
 
 	third := issue(t, ca, "server", 3*time.Hour)
 	folder.swap(t, third.cert, third.key)
@@ -78,7 +75,6 @@ func TestServerCertificateIsReloadedOnGRPCAndRESTPorts(t *testing.T) {
 	c, ok := r.Certificate()
 	require.True(t, ok)
 	require.WithinDuration(t, time.Now().Add(3*time.Hour), c.NotAfter, time.Minute)
-	require.NoError(t, r.ReloadErrors()["tls.cert-file"])
 	require.Equal(t, 1, strings.Count(r.log.String(), "changed files cannot be used"), "the invalid certificate must be logged only once")
 	require.Equal(t, 2, strings.Count(r.log.String(), "reloaded the changed files"))
 }
