@@ -125,16 +125,10 @@ func (a *access) restTLS() *tls.Config {
 	return a.reloadingTLSConfig(func(m *tlsMaterial) *tls.Config { return m.rest })
 }
 
-// A Certificate says when the server's TLS certificate expires, and when it was loaded.
-type Certificate struct {
-	NotAfter time.Time // when it expires
-	Loaded   time.Time // when the server began to use it
-}
-
 // Certificate returns the certificate in use. If TLS is off, ok is false.
-func (s *Server) Certificate() (c Certificate, ok bool) {
+func (s *Server) Certificate() (c *x509.Certificate, ok bool) {
 	if s.access.tls == nil {
-		return Certificate{}, false
+		return nil, false
 	}
-	return Certificate{NotAfter: s.access.tls.Get().leaf.NotAfter, Loaded: s.access.tls.Status().Loaded}, true
+	return s.access.tls.Get().leaf, true
 }

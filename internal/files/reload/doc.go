@@ -6,5 +6,5 @@
 // old ones. A file system watch on the file itself stays on the old file, so it sees only the first change.
 //
 // If the new files cannot be used, because one is missing, incomplete or wrong, the last good
-// value stays in use. The error is logged once, and Status returns it until it is fixed.
+// value stays in use. The error is logged once.
 package reload
