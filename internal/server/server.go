@@ -147,29 +147,11 @@ func DefaultConfig() Config {
 	}
 }
 
+// validate checks that the memory limit admits the largest call. Package config has checked the range of each setting.
 func (c Config) validate() error {
-	switch {
-	case c.MaxTimeout <= 0:
-		return fmt.Errorf("server: MaxTimeout is %v: it must be greater than zero", c.MaxTimeout)
-	case c.MaxMessageBytes <= 0:
-		return fmt.Errorf("server: MaxMessageBytes is %d: it must be greater than zero", c.MaxMessageBytes)
-	case c.MaxKeys <= 0:
-		return fmt.Errorf("server: MaxKeys is %d: it must be greater than zero", c.MaxKeys)
-	case c.MaxMemory != 0 && c.MaxMemory < minMemory(c.largestCall()):
+	if c.MaxMemory != 0 && c.MaxMemory < minMemory(c.largestCall()) {
 		return &auth.SettingError{Setting: LimitMemory, Err: fmt.Errorf("%d bytes is less than the %d needed for a call of %d bytes "+
 			"(limits.max-message-bytes) with %d keys (lookup.max-keys), so this call would always fail", c.MaxMemory, minMemory(c.largestCall()), c.MaxMessageBytes, c.MaxKeys)}
-	case c.ReloadInterval <= 0:
-		return fmt.Errorf("server: ReloadInterval is %v: it must be greater than zero", c.ReloadInterval)
-	case c.MaxCallsInFlight <= 0:
-		return fmt.Errorf("server: MaxCallsInFlight is %d: it must be greater than zero", c.MaxCallsInFlight)
-	case c.MaxConnectionAge <= 0:
-		return fmt.Errorf("server: MaxConnectionAge is %v: it must be greater than zero", c.MaxConnectionAge)
-	case c.HTTPIdleTimeout <= 0:
-		return fmt.Errorf("server: HTTPIdleTimeout is %v: it must be greater than zero", c.HTTPIdleTimeout)
-	case c.DrainDelay < 0:
-		return fmt.Errorf("server: DrainDelay is %v: it must not be negative", c.DrainDelay)
-	case c.DrainTimeout <= 0:
-		return fmt.Errorf("server: DrainTimeout is %v: it must be greater than zero", c.DrainTimeout)
 	}
 	return nil
 }
@@ -209,9 +191,6 @@ type drain struct {
 func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool, logger *slog.Logger) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
-	}
-	if svc == nil || ready == nil {
-		return nil, errors.New("server: New needs a service and a readiness function")
 	}
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)

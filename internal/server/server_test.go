@@ -195,24 +195,6 @@ func (r *runningServer) doAt(t *testing.T, at net.Addr, method, target, body str
 	return httpResponse{resp.StatusCode, resp.Header, text}
 }
 
-func TestNewRejectsAnInvalidConfig(t *testing.T) {
-	for name, spoil := range map[string]func(*Config){
-		"MaxTimeout":       func(c *Config) { c.MaxTimeout = 0 },
-		"MaxMessageBytes":  func(c *Config) { c.MaxMessageBytes = -1 },
-		"MaxCallsInFlight": func(c *Config) { c.MaxCallsInFlight = 0 },
-		"MaxConnectionAge": func(c *Config) { c.MaxConnectionAge = 0 },
-		"DrainDelay":       func(c *Config) { c.DrainDelay = -time.Second },
-		"DrainTimeout":     func(c *Config) { c.DrainTimeout = 0 },
-	} {
-		cfg := DefaultConfig()
-		spoil(&cfg)
-		_, err := New(cfg, &fakeService{}, func() bool { return true }, nil)
-		require.ErrorContains(t, err, name)
-	}
-	_, err := New(DefaultConfig(), nil, nil, nil)
-	require.Error(t, err)
-}
-
 func TestDefaultServerConfigIsValidAndGivesCallsTimeToFinishAtShutdown(t *testing.T) {
 	cfg := DefaultConfig()
 	require.NoError(t, cfg.validate())
