@@ -3,7 +3,6 @@ package app
 import (
 	"errors"
 
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
@@ -18,13 +17,10 @@ func (e *SettingsError) Unwrap() error { return e.error }
 // other errors unchanged.
 func withOrigin(err error, loaded *config.Loaded) error {
 	var file *reload.Error
-	var setting *auth.SettingError
 	var mistake *config.Error
 	switch {
 	case errors.As(err, &file):
 		err = loaded.Describe(file.Setting, redact.Text(file.Path)+": "+file.Err.Error())
-	case errors.As(err, &setting):
-		err = loaded.Describe(setting.Setting, setting.Err.Error())
 	case errors.As(err, &mistake):
 		err = loaded.Describe(mistake.Setting, mistake.Reason)
 	default:

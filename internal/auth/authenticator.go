@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
@@ -51,7 +52,8 @@ type Authenticator struct {
 }
 
 // New returns an Authenticator, after reading the files that cfg names. It does not contact the OIDC issuer, so the
-// service starts even if the issuer is down.
+// service starts even if the issuer is down. The error is a *config.Error for the value of a setting, and a *reload.Error
+// for the content of a file.
 func New(cfg Config) (*Authenticator, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -60,14 +62,14 @@ func New(cfg Config) (*Authenticator, error) {
 	a := &Authenticator{cfg: cfg}
 	var err error
 	if a.subjects, err = parseSubjects(cfg.AllowedSubjects); err != nil {
-		return nil, &SettingError{"auth.allowed-subjects", err}
+		return nil, &config.Error{Setting: "auth.allowed-subjects", Reason: err.Error()}
 	}
 	if cfg.PolicyFile != "" && cfg.Open() {
-		return nil, &SettingError{"auth.policy-file", errors.New("is set, but callers are not authenticated; " +
-			"set auth.token-file, auth.oidc.issuer or tls.client-auth too")}
+		return nil, &config.Error{Setting: "auth.policy-file", Reason: "is set, but callers are not authenticated; " +
+			"set auth.token-file, auth.oidc.issuer or tls.client-auth too"}
 	}
 	if len(cfg.AllowedSubjects) > 0 && !cfg.Certificates {
-		return nil, &SettingError{"auth.allowed-subjects", errors.New("is set, but client certificates are not required; set tls.client-auth to require")}
+		return nil, &config.Error{Setting: "auth.allowed-subjects", Reason: "is set, but client certificates are not required; set tls.client-auth to require"}
 	}
 
 	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, a.readTokens); err != nil {
@@ -112,15 +114,6 @@ func (a *Authenticator) readPolicy(content []byte) (*policy, error) {
 	return read, nil
 }
 
-// SettingError is an error in the value of a setting. An error in the content of a file is a *reload.Error instead.
-type SettingError struct {
-	Setting string
-	Err     error
-}
-
-func (e *SettingError) Error() string { return e.Setting + ": " + e.Err.Error() }
-func (e *SettingError) Unwrap() error { return e.Err }
-
 // load parses a file, and adds it to a.watched, so that Run reloads the file when it changes. It returns nil if path is
 // empty.
 func load[T any](a *Authenticator, setting, path string, parse func([]byte) (*T, error)) (*reload.Value[T], error) {
@@ -144,11 +137,11 @@ func load[T any](a *Authenticator, setting, path string, parse func([]byte) (*T,
 
 func (a *Authenticator) newVerifier(cfg OIDC) (*verifier, error) {
 	if err := checkIssuer(cfg.Issuer); err != nil {
-		return nil, &SettingError{"auth.oidc.issuer", err}
+		return nil, &config.Error{Setting: "auth.oidc.issuer", Reason: err.Error()}
 	}
 	if len(cfg.Audiences) == 0 {
-		return nil, &SettingError{"auth.oidc.audience", errors.New("must be set together with auth.oidc.issuer; " +
-			"without it, coordsvc would accept every token of the issuer, including tokens for other services")}
+		return nil, &config.Error{Setting: "auth.oidc.audience", Reason: "must be set together with auth.oidc.issuer; " +
+			"without it, coordsvc would accept every token of the issuer, including tokens for other services"}
 	}
 	var roots func() *x509.CertPool
 	if cfg.CAFile != "" {

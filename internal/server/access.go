@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
@@ -44,7 +44,7 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 			}
 		}
 	case cfg.TLS.ClientCAFile != "" || cfg.Auth.Certificates:
-		return nil, &auth.SettingError{Setting: "tls.client-ca-file", Err: errors.New("is set, but tls.enabled is false")}
+		return nil, &config.Error{Setting: "tls.client-ca-file", Reason: "is set, but tls.enabled is false"}
 	}
 
 	a.handshakes = &handshakeLog{logger: logger, clients: a.clients}

@@ -26,7 +26,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -130,7 +130,7 @@ func TestMemoryBudgetForCallsDefaultsToHalfTheProcessMemoryLimit(t *testing.T) {
 			require.NoError(t, err, name)
 			continue
 		}
-		var setting *auth.SettingError
+		var setting *config.Error
 		require.ErrorAs(t, err, &setting)
 		require.Equal(t, "limits.max-calls-memory", setting.Setting)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/calllimit"
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
@@ -150,7 +151,7 @@ func DefaultConfig() Config {
 // validate checks that the memory limit admits the largest call. Package config has checked the range of each setting.
 func (c Config) validate() error {
 	if c.MaxMemory != 0 && c.MaxMemory < minMemory(c.largestCall()) {
-		return &auth.SettingError{Setting: LimitMemory, Err: fmt.Errorf("%d bytes is less than the %d needed for a call of %d bytes "+
+		return &config.Error{Setting: LimitMemory, Reason: fmt.Sprintf("%d bytes is less than the %d needed for a call of %d bytes "+
 			"(limits.max-message-bytes) with %d keys (lookup.max-keys), so this call would always fail", c.MaxMemory, minMemory(c.largestCall()), c.MaxMessageBytes, c.MaxKeys)}
 	}
 	return nil

@@ -3,7 +3,6 @@ package server
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"log/slog"
 	"net"
 	"time"
@@ -11,7 +10,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/pemfile"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
@@ -38,7 +37,7 @@ func loadTLS(cfg TLS, logger *slog.Logger) (*reload.Value[tlsMaterial], error) {
 	files := []reload.File{{Setting: "tls.cert-file", Path: cfg.CertFile}, {Setting: "tls.key-file", Path: cfg.KeyFile}}
 	for _, file := range files {
 		if file.Path == "" {
-			return nil, &auth.SettingError{Setting: file.Setting, Err: errors.New("must be set if tls.enabled is true")}
+			return nil, &config.Error{Setting: file.Setting, Reason: "must be set if tls.enabled is true"}
 		}
 	}
 	return reload.Load(files, func(contents [][]byte) (*tlsMaterial, error) { return parseTLS(files, contents, logger) })
