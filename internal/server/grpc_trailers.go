@@ -71,9 +71,5 @@ func withShorterDetails(s *status.Status, message string, maxText int) *status.S
 		}
 	}
 
-	shorter, err := status.New(s.Code(), message).WithDetails(details...)
-	if err != nil {
-		return status.New(s.Code(), message)
-	}
-	return shorter
+	return withDetails(status.New(s.Code(), message), details...)
 }
