@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/remote"
 	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
@@ -53,7 +54,8 @@ func (e *refusalError) GRPCStatus() *status.Status {
 
 // failure converts err into an [answer], which the page shows in place of a result.
 func (p *page) failure(err error) *answer {
-	s, errorInfo := status.Convert(err), detail[errdetails.ErrorInfo](err)
+	s := status.Convert(err)
+	errorInfo := remote.Detail[*errdetails.ErrorInfo](s)
 	cause := causeOf(err)
 	a := &answer{
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
@@ -95,21 +97,13 @@ func (p *page) failure(err error) *answer {
 	return a
 }
 
-// detail returns the first detail of type T in the status of err, or nil.
-func detail[T any](err error) *T {
-	for _, d := range status.Convert(err).Details() {
-		if found, ok := d.(*T); ok {
-			return found
-		}
-	}
-	return nil
-}
-
 func violations(err error) []*errdetails.BadRequest_FieldViolation {
-	return detail[errdetails.BadRequest](err).GetFieldViolations()
+	return remote.Detail[*errdetails.BadRequest](status.Convert(err)).GetFieldViolations()
 }
 
-func causeOf(err error) string { return detail[errdetails.ErrorInfo](err).GetMetadata()["cause"] }
+func causeOf(err error) string {
+	return remote.Detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["cause"]
+}
 
 // mistakeAt returns a mistake in a request field such as node_ids or keys[3], or nil if the form has no such field.
 func (p *page) mistakeAt(name, text string) *mistake {
@@ -157,7 +151,7 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 		}
 	}
 
-	counts := detail[errdetails.ErrorInfo](err).GetMetadata()
+	counts := remote.Detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()
 	n, _ := strconv.Atoi(cmp.Or(counts["denied"], counts["violations"]))
 	n -= len(violations(err)) - len(blamed) // the count includes mistakes in other fields
 	switch {
