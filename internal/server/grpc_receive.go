@@ -205,18 +205,14 @@ func countField(message []byte, number protowire.Number) int {
 			continue
 		}
 
-		found, wireType, n := protowire.ConsumeTag(message)
+		found, wireType, n := protowire.ConsumeField(message)
 		if n < 0 {
-			break
-		}
-		m := protowire.ConsumeFieldValue(found, wireType, message[n:])
-		if m < 0 {
 			break
 		}
 		if found == number && wireType == protowire.BytesType { // with another wire type, protobuf treats the field as unknown
 			count++
 		}
-		message = message[n+m:]
+		message = message[n:]
 	}
 	return count
 }
