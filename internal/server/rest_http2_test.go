@@ -188,7 +188,7 @@ func TestOnlyAProxysHTTP2ConnectionStaysOpenDuringTheDrainDelay(t *testing.T) {
 		{"a proxy at the maximum age", 2, "X-Forwarded-Proto", 2 * time.Hour, false},
 	} {
 		// The request has no connection and so the age 0. Lowering the maximum age has the same effect as raising that age.
-		h := &restHandler{maxConnectionAge: time.Hour - c.age, stopping: new(atomic.Bool)}
+		h := &restHandler{cfg: Config{MaxConnectionAge: time.Hour - c.age}, stopping: new(atomic.Bool)}
 		h.stopping.Store(true)
 		r := &http.Request{ProtoMajor: c.version, Header: http.Header{c.header: {"x"}}}
 

@@ -608,7 +608,7 @@ func TestAllowedRESTMethodsMatchTheOpenAPISpecApartFromOPTIONSAndHEAD(t *testing
 
 func TestPanicInTheRESTHandlerReturnsAJSONError(t *testing.T) {
 	log := new(testenv.Buffer)
-	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // this handler will panic, because its gateway field is nil
+	h := &restHandler{cfg: Config{MaxConnectionAge: time.Hour}, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // this handler will panic, because its gateway field is nil
 	w, ok := send(t, h, "GET", "/v1/brokers", "")
 	require.True(t, ok)
 	require.Equal(t, 500, w.Code)
