@@ -47,7 +47,7 @@ func TestPackagedFileDocumentation(t *testing.T) {
 				// invalid on their own. For example, kafka.tls.key-file needs kafka.tls.cert-file.
 				if s.Default != "" {
 					require.NoError(t, err)
-					require.Equal(t, Defaults(), loaded.Settings, "the commented-out value must be the default")
+					require.Equal(t, defaults(t), loaded.Settings, "the commented-out value must be the default")
 				}
 			}
 			require.Equal(t, 1, given, "the file must list the setting once, in the right section, with a valid value")
