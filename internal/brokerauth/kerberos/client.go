@@ -36,7 +36,7 @@ type Client struct {
 // New returns a Client, after reading krb5.conf and the keytab. It doesn't contact a KDC, and the ticket cache need not
 // exist yet, because kinit may run later.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
-	c := &Client{settings: settings, logger: logger, dns: systemResolver{net.DefaultResolver}, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
+	c := &Client{settings: settings, logger: logger, dns: systemResolver{net.DefaultResolver}, tickets: tickets{logger: logger, slots: map[slotID]*ticket{}}}
 	conf, err := readConf(settings.ConfigFile)
 	if err != nil {
 		return nil, err

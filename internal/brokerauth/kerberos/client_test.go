@@ -27,7 +27,7 @@ import (
 
 func TestSharedTicketFetchContinuesAfterItsCallersTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
+		all := tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*ticket{}}
 		var fetches atomic.Int32
 		var down atomic.Bool
 		get := func(timeout time.Duration) (*ticket, error) {

@@ -2,6 +2,7 @@ package kerberos
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
 	"github.com/coordsvc/coordsvc/internal/lograte"
@@ -64,8 +66,9 @@ type tickets struct {
 	logger  *slog.Logger
 	logRate lograte.Limiter
 
-	mu    sync.Mutex
-	slots map[slotID]*slot
+	mu      sync.Mutex
+	slots   map[slotID]*ticket
+	fetches singleflight.Group // call it only while holding mu
 }
 
 type slotID struct {
@@ -73,79 +76,62 @@ type slotID struct {
 	server string // the host of a broker, or "" for the ticket-granting ticket
 }
 
-type slot struct {
-	ticket *ticket
-	fetch  *fetch // in progress, or nil
-}
-
-type fetch struct {
-	done   chan struct{}
-	ticket *ticket
-	err    error
+func (id slotID) key() string {
+	return fmt.Sprintf("%q %q %q", id.owner.name, id.owner.realm, id.server)
 }
 
 // get returns an unexpired ticket. If a new ticket is needed, get runs requestTicket in the background, and concurrent
 // callers share that one request. The request continues even after ctx has ended. get waits for the result only if no
 // valid ticket is cached, so a refresh doesn't delay the caller.
 func (t *tickets) get(ctx context.Context, id slotID, requestTicket func() (*ticket, error)) (*ticket, error) {
-	old, f := t.begin(id, requestTicket)
+	old, fetched := t.begin(id, requestTicket)
 	if old != nil {
 		return old, nil
 	}
 	select {
-	case <-f.done:
-		return f.ticket, f.err
+	case result := <-fetched:
+		return result.Val.(*ticket), result.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
 // begin starts a fetch if the ticket is missing or due for a refresh. It returns the cached ticket (nil if there is no
-// valid one) and the fetch in progress (nil if there is none).
-func (t *tickets) begin(id slotID, requestTicket func() (*ticket, error)) (*ticket, *fetch) {
+// valid one) and a channel for the result of the fetch (nil if none is needed).
+func (t *tickets) begin(id slotID, requestTicket func() (*ticket, error)) (*ticket, <-chan singleflight.Result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := t.slots[id]
-	if s == nil {
-		s = new(slot)
-		t.slots[id] = s
+	if old := t.slots[id]; old != nil && expiry.HasPassed(old.expires) {
+		delete(t.slots, id)
 	}
-	if s.ticket != nil && expiry.HasPassed(s.ticket.expires) {
-		s.ticket = nil
+	old := t.slots[id]
+	if old != nil && !expiry.HasPassed(old.refreshAt) {
+		return old, nil
 	}
-	isDue := s.ticket == nil || expiry.HasPassed(s.ticket.refreshAt)
-	if isDue && s.fetch == nil {
-		s.fetch = &fetch{done: make(chan struct{})}
-		go t.run(id, s, s.fetch, requestTicket)
-	}
-	return s.ticket, s.fetch
+	return old, t.fetches.DoChan(id.key(), func() (any, error) { return t.run(id, requestTicket) })
 }
 
-func (t *tickets) run(id slotID, s *slot, f *fetch, requestTicket func() (*ticket, error)) {
-	defer close(f.done)
-	f.err = withoutPanic(func() (err error) {
-		f.ticket, err = requestTicket()
+func (t *tickets) run(id slotID, requestTicket func() (*ticket, error)) (fresh *ticket, err error) {
+	err = withoutPanic(func() (err error) {
+		fresh, err = requestTicket()
 		return err
 	})
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.fetch = nil
-	if f.err == nil {
-		s.ticket = f.ticket
+	t.fetches.Forget(id.key()) // a later caller must not get this result, but look at t.slots
+	if err == nil {
+		t.slots[id] = fresh
+	} else if t.slots[id] != nil { // log the error, because callers get the old ticket and never see it
+		t.logRate.Warn(t.logger, "cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", err)
 	}
-	if f.err != nil && s.ticket != nil { // log the error, because callers get the old ticket and never see it
-		t.logRate.Warn(t.logger, "cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", f.err)
-	}
-	if s.ticket == nil {
-		delete(t.slots, id)
-	}
+	return fresh, err
 }
 
 // forget drops a ticket that its server has refused, perhaps because the server has a new key.
 func (t *tickets) forget(id slotID, refused *ticket) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if s := t.slots[id]; s != nil && s.ticket == refused {
-		s.ticket = nil
+	if t.slots[id] == refused {
+		delete(t.slots, id)
 	}
 }

@@ -26,7 +26,7 @@ func TestTicketExpiresOnTimeAfterASystemSleepOrAClockRollback(t *testing.T) {
 		"the wall clock was set back": testenv.AfterClockSetBack,
 	} {
 		t.Run(name, func(t *testing.T) {
-			cache := &tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
+			cache := &tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*ticket{}}
 			first, err := cache.get(t.Context(), slotID{}, issue)
 			require.NoError(t, err)
 
@@ -47,15 +47,15 @@ func TestTicketExpiresOnTimeAfterASystemSleepOrAClockRollback(t *testing.T) {
 
 func TestFailedTicketRefreshesForManyBrokersLogOnlyOneWarning(t *testing.T) {
 	var log testenv.Buffer
-	cache := &tickets{logger: slog.New(slog.NewTextHandler(&log, nil)), slots: map[slotID]*slot{}}
+	cache := &tickets{logger: slog.New(slog.NewTextHandler(&log, nil)), slots: map[slotID]*ticket{}}
 	old := &ticket{refreshAt: time.Now().Add(-time.Minute), expires: time.Now().Add(time.Hour)}
 
 	for broker := range 150 {
 		id := slotID{server: strconv.Itoa(broker)}
-		cache.slots[id] = &slot{ticket: old}
+		cache.slots[id] = old
 
 		got, refresh := cache.begin(id, func() (*ticket, error) { return nil, errors.New("the KDC is down") })
-		<-refresh.done
+		<-refresh
 
 		require.Same(t, old, got)
 	}
