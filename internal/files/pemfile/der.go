@@ -5,6 +5,8 @@ import (
 	"encoding/asn1"
 	"errors"
 	"math/big"
+
+	"github.com/coordsvc/coordsvc/internal/files/keystore"
 )
 
 // isDER reports whether content is binary (DER) rather than PEM text. DER begins with the byte 0x30, but so can a PEM
@@ -29,11 +31,7 @@ func parseDER(content []byte) ([]block, error) {
 		return []block{{label: labelKey, der: content}}, nil
 	}
 
-	var store struct {
-		Version int
-		Content asn1.RawValue
-	}
-	if _, err := asn1.Unmarshal(content, &store); err == nil && store.Version == 3 {
+	if keystore.Is(content) { // of the stores, only PKCS #12 is DER
 		return nil, errors.New("it is a PKCS #12 store (.p12, .pfx or .jks), not PEM; convert it: openssl pkcs12 -nodes -in FILE -out NEW")
 	}
 
