@@ -31,16 +31,9 @@ var (
 	}
 )
 
-// An outage holds what the brokers page says about a trouble. It is the zero value if there is no trouble.
-type outage struct {
-	tone    tone
-	clause  string
-	notices []notice
-}
-
 // addOutage keeps the page from looking calm while the cluster fails for a reason that the brokers' states don't show.
 func (t *brokerTable) addOutage(a *answer, resp *coordsvcv1.ListPartitionsResponse) {
-	found := t.worstOutage(resp)
+	found, reason := t.worstOutage(resp)
 	switch {
 	case found.clause == "":
 		return
@@ -50,7 +43,9 @@ func (t *brokerTable) addOutage(a *answer, resp *coordsvcv1.ListPartitionsRespon
 		a.Cause = strings.TrimSpace(sentence(found.clause) + " " + a.Cause)
 	}
 
-	a.Notices = slices.Concat(found.notices, a.Notices)
+	if found.needsNotice {
+		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: found.tone, Lead: sentence(reason.GetMessage()), Text: reason.GetAdvice()})
+	}
 	if severity[found.tone] > severity[a.Tone] {
 		a.Tone = found.tone
 	}
@@ -58,20 +53,20 @@ func (t *brokerTable) addOutage(a *answer, resp *coordsvcv1.ListPartitionsRespon
 
 // worstOutage returns the worst trouble. If a broker is not up, it looks only at the controllers, because the headline
 // already names the likely cause of any failing partitions.
-func (t *brokerTable) worstOutage(resp *coordsvcv1.ListPartitionsResponse) outage {
-	if found := firstReported(controllerTroubles, resp); found.clause != "" || !t.allUp() {
-		return found
+func (t *brokerTable) worstOutage(resp *coordsvcv1.ListPartitionsResponse) (trouble, *coordsvcv1.StopReason) {
+	if found, reason := firstReported(controllerTroubles, resp); reason != nil || !t.allUp() {
+		return found, reason
 	}
-
 	n := len(partitions(resp.GetPartitions()).where(isFailing))
 	if n == 0 {
 		return firstReported(otherTroubles, resp)
 	}
-	return outage{tone: bad, clause: english.Count(n, "coordinator partition") + english.Form(n, " is", " are") + " failing"}
+	return trouble{tone: bad, clause: english.Count(n, "coordinator partition") + english.Form(n, " is", " are") + " failing"}, nil
 }
 
-// firstReported returns the first of the troubles that a broker's verdict reports as a fact.
-func firstReported(troubles []trouble, resp *coordsvcv1.ListPartitionsResponse) outage {
+// firstReported returns the first of the troubles that a broker's verdict reports as a fact, and the reason that
+// reports it. Both are zero values if there is no such trouble.
+func firstReported(troubles []trouble, resp *coordsvcv1.ListPartitionsResponse) (trouble, *coordsvcv1.StopReason) {
 	var reasons []*coordsvcv1.StopReason
 	for _, b := range resp.GetBrokers() {
 		reasons = append(reasons, b.GetReasons()...)
@@ -79,14 +74,9 @@ func firstReported(troubles []trouble, resp *coordsvcv1.ListPartitionsResponse) 
 
 	for _, t := range troubles {
 		i := slices.IndexFunc(reasons, func(r *coordsvcv1.StopReason) bool { return r.GetName() == t.reason && r.GetKnown() })
-		if i < 0 {
-			continue
+		if i >= 0 {
+			return t, reasons[i]
 		}
-		found := outage{tone: t.tone, clause: t.clause}
-		if t.needsNotice {
-			found.notices = []notice{{Tone: t.tone, Lead: sentence(reasons[i].GetMessage()), Text: reasons[i].GetAdvice()}}
-		}
-		return found
 	}
-	return outage{}
+	return trouble{}, nil
 }
