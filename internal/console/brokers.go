@@ -222,7 +222,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		row := byNode[node]
-		row.health = healthOf(resp.GetBrokerHealth(), node)
+		row.health = withNode(resp.GetBrokerHealth(), node)
 		row.State = row.state(known)
 		switch {
 		case row.State == stateDown:
@@ -238,20 +238,12 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	return rows
 }
 
-// healthOf returns the entry of a broker in list, or nil if there is none.
-func healthOf(list []*coordsvcv1.BrokerHealth, node int32) *coordsvcv1.BrokerHealth {
-	if n := slices.IndexFunc(list, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node }); n >= 0 {
-		return list[n]
-	}
-	return nil
-}
-
 func (r *brokerRow) state(known *coordsvcv1.ListBrokersResponse) mark {
 	switch {
 	case r.running != nil || r.health != nil:
 		return stateOf(r.health)
-	case healthOf(known.GetBrokerHealth(), r.Node) != nil:
-		return stateOf(healthOf(known.GetBrokerHealth(), r.Node))
+	case withNode(known.GetBrokerHealth(), r.Node) != nil:
+		return stateOf(withNode(known.GetBrokerHealth(), r.Node))
 	default:
 		return stateDown
 	}

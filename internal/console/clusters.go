@@ -106,13 +106,14 @@ func (p *page) broker(node int32) *coordsvcv1.Broker {
 	return cmp.Or(withNode(p.brokers.GetBrokers(), node), withNode(p.brokers.GetDeparted(), node))
 }
 
-func withNode(brokers []*coordsvcv1.Broker, node int32) *coordsvcv1.Broker {
-	for _, b := range brokers {
-		if b.GetNodeId() == node {
-			return b
+// withNode returns the entry of a broker in list, or nil if there is none.
+func withNode[Entry interface{ GetNodeId() int32 }](list []Entry, node int32) (none Entry) {
+	for _, entry := range list {
+		if entry.GetNodeId() == node {
+			return entry
 		}
 	}
-	return nil
+	return none
 }
 
 // nodes returns the node ids of the known brokers together with the given ids, sorted and without duplicates.

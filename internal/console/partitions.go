@@ -44,13 +44,9 @@ func (list partitions) keys() (n int) {
 
 // totalOf returns how many groups or transactional ids a broker coordinates, and whether coordsvc could count them all.
 func totalOf(resp *coordsvcv1.ListPartitionsResponse, node int32, kind *keyKind) (keys int, complete bool) {
-	for _, b := range resp.GetTotals() {
-		if b.GetNodeId() == node {
-			total := map[*keyKind]*coordsvcv1.Total{groups: b.GetGroups(), transactions: b.GetTransactionalIds()}[kind]
-			return int(total.GetCount()), total.GetComplete()
-		}
-	}
-	return 0, false
+	b := withNode(resp.GetTotals(), node)
+	total := map[*keyKind]*coordsvcv1.Total{groups: b.GetGroups(), transactions: b.GetTransactionalIds()}[kind]
+	return int(total.GetCount()), total.GetComplete()
 }
 
 // collect applies a function to each partition, and returns all the resulting numbers, sorted and without duplicates.

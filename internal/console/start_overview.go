@@ -131,7 +131,7 @@ var reasonStates = map[string]mark{
 }
 
 func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
-	switch health := healthOf(whole.GetBrokerHealth(), node); {
+	switch health := withNode(whole.GetBrokerHealth(), node); {
 	case slices.Contains(whole.GetIgnored().GetBrokers(), node):
 		return mark{info, "Ignored"}
 	case health != nil:
