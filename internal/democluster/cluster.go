@@ -63,7 +63,8 @@ func Start(layout Layout) (*Cluster, error) {
 		c.byName[topic.Name] = topic
 	}
 
-	listeners := map[int32]net.Listener{}
+	c.mu.Lock() // no broker may respond before all of them are listed
+	defer c.mu.Unlock()
 	for node := int32(1); node <= layout.Brokers; node++ {
 		if slices.Contains(layout.Down, node) {
 			continue
@@ -73,26 +74,19 @@ func Start(layout Layout) (*Cluster, error) {
 			stop()
 			return nil, err
 		}
-		context.AfterFunc(ctx, func() { listener.Close() })
+		host, digits, _ := net.SplitHostPort(listener.Addr().String())
+		number, _ := strconv.Atoi(digits)
+		p := &port{broker: kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(number), Rack: rackOf(node)}}
+		c.addrs = append(c.addrs, listener.Addr().String())
+		c.listed = append(c.listed, p.broker)
+		c.ports = append(c.ports, p)
 		if slices.Contains(layout.Crashed, node) {
 			listener.Close()
 		} else {
-			listeners[node] = listener
+			c.open(p, listener)
 		}
-		host, digits, _ := net.SplitHostPort(listener.Addr().String())
-		port, _ := strconv.Atoi(digits)
-		c.addrs = append(c.addrs, listener.Addr().String())
-		c.listed = append(c.listed, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
 	}
-
 	c.updateStale()
-	for _, broker := range c.listed {
-		p := &port{broker: broker}
-		c.ports = append(c.ports, p)
-		if listeners[broker.NodeID] != nil {
-			c.open(p, listeners[broker.NodeID])
-		}
-	}
 	return c, nil
 }
 
