@@ -15,14 +15,7 @@ const found = "FOUND"
 
 // ClusterMetrics holds the metrics of one Kafka cluster. It implements service.Observer.
 type ClusterMetrics struct {
-	lookupMetrics
-
-	registry prometheus.Registerer
-}
-
-var _ service.Observer = (*ClusterMetrics)(nil)
-
-type lookupMetrics struct {
+	registry     prometheus.Registerer
 	types        map[kafkawire.KeyType]*typeMetrics
 	requestKeys  prometheus.Histogram
 	exchange     prometheus.Histogram
@@ -30,6 +23,8 @@ type lookupMetrics struct {
 	acquireWait  prometheus.Histogram
 	acquireFails prometheus.Counter
 }
+
+var _ service.Observer = (*ClusterMetrics)(nil)
 
 // typeMetrics holds the counters for one key type.
 type typeMetrics struct {
@@ -39,7 +34,7 @@ type typeMetrics struct {
 	retries  prometheus.Counter
 }
 
-func newLookupMetrics(r prometheus.Registerer) lookupMetrics {
+func newClusterMetrics(r prometheus.Registerer) *ClusterMetrics {
 	keys := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "keys_total",
 		Help: "Keys that coordsvc looked up, by outcome: " + found + " or the reason of the error. Reasons without their own label value count as \"other\".",
@@ -52,7 +47,8 @@ func newLookupMetrics(r prometheus.Registerer) lookupMetrics {
 		Namespace: namespace, Name: "exchange_failures_total",
 		Help: "Batches of lookups that got no valid response from a broker, by kind of failure. Error codes in a valid response don't count.",
 	}, []string{"kind"})
-	m := lookupMetrics{
+	m := &ClusterMetrics{
+		registry: r,
 		types:    make(map[kafkawire.KeyType]*typeMetrics),
 		failures: make(map[pool.ErrorKind]prometheus.Counter),
 		requestKeys: prometheus.NewHistogram(prometheus.HistogramOpts{

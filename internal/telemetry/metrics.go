@@ -70,5 +70,5 @@ func (m *Metrics) Cluster(name string) *ClusterMetrics {
 	if m.byCluster {
 		registry = prometheus.WrapRegistererWith(prometheus.Labels{"cluster": name}, registry)
 	}
-	return &ClusterMetrics{registry: registry, lookupMetrics: newLookupMetrics(registry)}
+	return newClusterMetrics(registry)
 }
