@@ -1,22 +1,22 @@
 package main
 
 import (
+	"io"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// summaryText formats the result of ok-to-stop or is-whole for the terminal. The text has a headline, a list of effects,
+// printSummary prints the result of ok-to-stop or is-whole for the terminal. The text has a headline, a list of effects,
 // and the action to take. Notes that don't affect the result, such as warnings, come last.
-func summaryText(a gateAnswer) string {
-	var text strings.Builder
+func printSummary(w io.Writer, a gateAnswer) {
 	s := a.GetSummary()
-	printf(&text, "%s\n", s.GetHeadline())
+	printf(w, "%s\n", s.GetHeadline())
 	for _, effect := range s.GetEffects() {
-		printf(&text, "  - %s\n", effect)
+		printf(w, "  - %s\n", effect)
 	}
 	if s.GetAction() != "" {
-		printf(&text, "%s\n", s.GetAction())
+		printf(w, "%s\n", s.GetAction())
 	}
 
 	var notes []string
@@ -32,12 +32,11 @@ func summaryText(a gateAnswer) string {
 	}
 
 	if notes != nil && !isGood(a) {
-		text.WriteString("\n")
+		printf(w, "\n")
 	}
 	for _, note := range notes {
-		printf(&text, "%s\n", note)
+		printf(w, "%s\n", note)
 	}
-	return text.String()
 }
 
 // lastResortText puts a condition, such as "If broker 2 is permanently lost", in front of the advice for that case.

@@ -140,38 +140,33 @@ func warnOnce(w io.Writer) func(string) {
 	}
 }
 
-// printBuffered calls write with a buffered writer for standard output, so that many small writes are cheap.
-func (inv *invocation) printBuffered(write func(io.Writer) error) error {
-	out := bufio.NewWriterSize(inv.out, 64<<10)
-	if err := cmp.Or(write(out), out.Flush()); err != nil {
-		return outputFailure(err)
-	}
-	return nil
-}
-
 // printList prints a response in the format that -o selects. The first callback returns the lines for "-o name", and the
 // second prints the output for "-o table". For these two, it first turns the suggestions in resp's texts into flags.
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
 	if format != "json" {
 		suggestions.Reword(resp, wordsFor)
 	}
-	return inv.printBuffered(func(w io.Writer) error {
-		switch format {
-		case "json":
-			return printJSON(w, resp)
-		case "name":
-			atTerminal := isTerminal(inv.out)
-			for _, name := range names() {
-				if atTerminal { // quote only for people; a program that reads the output needs the exact name
-					name = displayKey(name)
-				}
-				fmt.Fprintln(w, name)
+
+	out := bufio.NewWriterSize(inv.out, 64<<10) // so that many small writes are cheap
+	var err error
+	switch format {
+	case "json":
+		err = printJSON(out, resp)
+	case "name":
+		atTerminal := isTerminal(inv.out)
+		for _, name := range names() {
+			if atTerminal { // quote only for people; a program that reads the output needs the exact name
+				name = displayKey(name)
 			}
-			return nil
-		default:
-			return table(w)
+			fmt.Fprintln(out, name)
 		}
-	})
+	default:
+		err = table(out)
+	}
+	if err := cmp.Or(err, out.Flush()); err != nil {
+		return outputFailure(err)
+	}
+	return nil
 }
 
 // countText formats a count. If the count may be too low, it returns "15+" instead of "15", and "-" instead of "0".
