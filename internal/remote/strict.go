@@ -17,7 +17,7 @@ import (
 func (c *Client) checkStrictness(req, resp proto.Message, header http.Header) error {
 	check, isCheck := req.(interface{ GetStrict() bool })
 	isStrict := isCheck && check.GetStrict()
-	if !isStrict || !hasPassed(resp) || header.Get("Coordsvc-Strict") == "all" {
+	if !isStrict || !HasPassed(resp) || header.Get("Coordsvc-Strict") == "all" {
 		return nil
 	}
 	return failure(codes.InvalidArgument, ReasonTooOld, false,
@@ -25,8 +25,8 @@ func (c *Client) checkStrictness(req, resp proto.Message, header http.Header) er
 			"upgrade the service, let the proxy pass that header on, or add --no-strict", c.base)
 }
 
-// hasPassed reports whether resp says that it is safe to stop the brokers, or that the cluster is healthy.
-func hasPassed(resp proto.Message) bool {
+// HasPassed reports whether resp says that it is safe to stop the brokers, or that the cluster is healthy.
+func HasPassed(resp proto.Message) bool {
 	stop, _ := resp.(*coordsvcv1.OkToStopResponse)
 	health, _ := resp.(*coordsvcv1.IsWholeResponse)
 	return stop.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE || health.GetWhole()
