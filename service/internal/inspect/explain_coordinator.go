@@ -15,18 +15,27 @@ import (
 // and sets the key's finding and description. It asks all coordinators in parallel, and uses one connection at a time for
 // each coordinator.
 func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
-	byNode := map[int32][]*Explanation{}
+	var unresolved []*Explanation
 	for n := range all {
-		if e := &all[n]; e.Finding == "" {
-			byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
+		if all[n].Finding == "" {
+			unresolved = append(unresolved, &all[n])
 		}
 	}
+	eachCoordinator(unresolved, func(node int32, keys []*Explanation) {
+		i.askCoordinator(ctx, view, node, keys, how)
+		i.checkRefusals(ctx, view, node, withFinding(keys, NotServing))
+	})
+}
+
+// eachCoordinator divides the keys by coordinator, calls f for all coordinators at the same time, and waits for the calls.
+func eachCoordinator(all []*Explanation, f func(node int32, keys []*Explanation)) {
+	byNode := map[int32][]*Explanation{}
+	for _, e := range all {
+		byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
+	}
 	var wait sync.WaitGroup
-	for node, unresolved := range byNode {
-		wait.Go(func() {
-			i.askCoordinator(ctx, view, node, unresolved, how)
-			i.checkRefusals(ctx, view, node, withFinding(unresolved, NotServing))
-		})
+	for node, keys := range byNode {
+		wait.Go(func() { f(node, keys) })
 	}
 	wait.Wait()
 }

@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -29,46 +28,34 @@ type Unowned struct {
 	StaticMembers bool
 }
 
-// An ownerWatch tracks, for the groups of one coordinator, the partitions that had no owner in every check so far.
+// An ownerWatch tracks the partitions that had no owner in every check so far.
 type ownerWatch struct {
 	how     detail
-	groups  []*Explanation
-	unowned map[*Explanation]map[string][]int32 // by group and topic
+	unowned map[*Explanation]map[string][]int32 // by group and topic; parallel checks change only their own groups' inner maps
 }
 
 // checkOwners finds the partitions of each group that aren't assigned to any subscriber of their topic, and records them
 // in Description.Unowned. It sends requests only to confirm that such partitions stay unassigned.
 func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, sizes topicSizes, how detail) {
-	byNode := map[int32]*ownerWatch{}
+	w := &ownerWatch{how: how, unowned: map[*Explanation]map[string][]int32{}}
+	var candidates []*Explanation
 	for _, e := range groups {
-		unowned := e.Description.subscription.unowned(sizes)
-		if len(unowned) == 0 {
-			continue
+		if unowned := e.Description.subscription.unowned(sizes); len(unowned) > 0 {
+			w.unowned[e] = unowned
+			candidates = append(candidates, e)
 		}
-
-		w := byNode[e.Found.NodeID]
-		if w == nil {
-			w = &ownerWatch{how: how, unowned: map[*Explanation]map[string][]int32{}}
-			byNode[e.Found.NodeID] = w
-		}
-		w.groups = append(w.groups, e)
-		w.unowned[e] = unowned
 	}
 
-	var wait sync.WaitGroup
-	for node, w := range byNode {
-		wait.Go(func() {
-			suspects, err := i.repeatCheck(ctx, node, w.groups, w.check)
-			for _, e := range suspects {
-				if err != nil {
-					e.ReadingNotSeen = readingGap(failed(err))
-				} else {
-					w.report(e)
-				}
+	eachCoordinator(candidates, func(node int32, suspects []*Explanation) {
+		suspects, err := i.repeatCheck(ctx, node, suspects, w.check)
+		for _, e := range suspects {
+			if err != nil {
+				e.ReadingNotSeen = readingGap(failed(err))
+			} else {
+				w.report(e)
 			}
-		})
-	}
-	wait.Wait()
+		}
+	})
 }
 
 // unowned returns the partitions of the subscribed topics that are assigned to no subscriber, by topic.

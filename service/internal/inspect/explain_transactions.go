@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -41,35 +40,31 @@ type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanati
 func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation) {
 	t := view.Topics[0].KeyType
 	tooMany := stuckCheckGap(t, tooManyGroups)
-	byNode := map[int32][]*Explanation{}
+	var candidates []*Explanation
 	for n := range all {
 		e := &all[n]
 		mayBePending := t == kafkawire.KeyTypeGroup && e.needsOffsetCheck(view)
 		if mayBePending && len(all) > maxOffsetChecks {
 			e.DescriptionNotSeen = tooMany
 		} else if mayBePending || t == kafkawire.KeyTypeTransaction && e.Description.isEnding() {
-			byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
+			candidates = append(candidates, e)
 		}
 	}
 
-	var wait sync.WaitGroup
-	for node, suspects := range byNode {
-		wait.Go(func() {
-			check := keyCheck(stillEnding)
-			if t == kafkawire.KeyTypeGroup {
-				check = pendingOffsets{}.check
-			}
-			suspects, err := i.repeatCheck(reads.Optional(ctx), node, suspects, check)
-			if err != nil {
-				setNotSeen(suspects, stuckCheckGap(t, failed(err)))
-				return
-			}
-			for _, e := range suspects {
-				e.Description.Blocked = true
-			}
-		})
-	}
-	wait.Wait()
+	eachCoordinator(candidates, func(node int32, suspects []*Explanation) {
+		check := keyCheck(stillEnding)
+		if t == kafkawire.KeyTypeGroup {
+			check = pendingOffsets{}.check
+		}
+		suspects, err := i.repeatCheck(reads.Optional(ctx), node, suspects, check)
+		if err != nil {
+			setNotSeen(suspects, stuckCheckGap(t, failed(err)))
+			return
+		}
+		for _, e := range suspects {
+			e.Description.Blocked = true
+		}
+	})
 }
 
 // repeatCheck repeats a [keyCheck] at one coordinator, and returns the keys that still seem stuck at the end. It keeps
