@@ -45,9 +45,6 @@ func withOwnMetadata(lookUp LookUp, topic *Topic) LookUp {
 
 // showsResize reports whether the broker that answered the lookup has shown a sign of a changed partition count.
 func (e *Explanation) showsResize() bool {
-	if e.Finding != PartitionsChanged {
-		return false
-	}
 	own := e.Found.ownTopic
 	if own == nil || own.Size() == 0 {
 		return false
@@ -63,18 +60,18 @@ type resizeSigns []int
 // enoughResizeSigns is more than one, because a leader can move between a lookup and the Metadata request after it.
 const enoughResizeSigns = 2
 
-func (signs resizeSigns) add(all []Explanation) {
-	for n := range all {
-		if all[n].showsResize() {
-			signs[n]++
-		}
-	}
-}
-
-// withdrawUnconfirmed changes the finding [PartitionsChanged] to [NotChecked] for the keys that have too few signs.
+// withdrawUnconfirmed adds the signs of one attempt. It then changes the finding [PartitionsChanged] to [NotChecked] for
+// the keys that have too few signs.
 func (signs resizeSigns) withdrawUnconfirmed(all []Explanation) {
 	for n := range all {
-		if e := &all[n]; e.Finding == PartitionsChanged && signs[n] < enoughResizeSigns {
+		e := &all[n]
+		if e.Finding != PartitionsChanged {
+			continue
+		}
+		if e.showsResize() {
+			signs[n]++
+		}
+		if signs[n] < enoughResizeSigns {
 			e.Coordinator = e.whyUnconfirmed()
 			e.Finding = NotChecked
 		}
