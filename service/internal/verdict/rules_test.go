@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,7 +24,7 @@ func checkRules(t *testing.T, cases map[string]ruleCase) {
 	t.Helper()
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }), c.got.Message)
+			require.Equal(t, c.reasons, reasonNames(c.got), c.got.Message)
 			require.Equal(t, c.verdict, c.got.Verdict)
 			require.Equal(t, c.waitingHelps, c.got.WaitingHelps, c.got.Advice)
 			checkSummary(t, c.got)
@@ -240,4 +241,13 @@ func TestWaitingHelpsIfAReplicaLagsWhileTheReplicationFactorIsBeingLowered(t *te
 		"an old replica lags": {withISR("213"), Wait, "REPLICAS_LAGGING", true},
 		"it has caught up":    {withISR("2134"), Safe, "", false},
 	})
+}
+
+// reasonNames returns the names of a report's reasons, separated by spaces.
+func reasonNames(r *Report) string {
+	var names []string
+	for _, reason := range r.Reasons {
+		names = append(names, reason.Name)
+	}
+	return strings.Join(names, " ")
 }

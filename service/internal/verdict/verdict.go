@@ -222,7 +222,11 @@ func (r Reason) IsKnown() bool { return r.isFault }
 func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
-	r.Cause = join(r.reasonsForMessage(), ", and ", func(reason Reason) string { return reason.Message })
+	var messages []string
+	for _, reason := range r.reasonsForMessage() {
+		messages = union(messages, []string{reason.Message})
+	}
+	r.Cause = strings.Join(messages, ", and ")
 	if r.NotChecked != nil {
 		r.Cause += ", and " + notCheckedClause(r.NotChecked)
 	}
@@ -269,17 +273,6 @@ func (r *Report) reasonsForMessage() []Reason {
 		return r.Reasons
 	}
 	return filter(faults, func(reason Reason) bool { return reason.Verdict == faults[0].Verdict })
-}
-
-// join joins the texts that textOf returns for the reasons, and leaves out duplicates.
-func join(reasons []Reason, separator string, textOf func(Reason) string) string {
-	var texts []string
-	for _, reason := range reasons {
-		if text := textOf(reason); !slices.Contains(texts, text) {
-			texts = append(texts, text)
-		}
-	}
-	return strings.Join(texts, separator)
 }
 
 // separator returns the text that links the two halves of the report's message: the answer, such as "It is safe to stop

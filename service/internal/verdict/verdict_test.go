@@ -130,7 +130,7 @@ func checkReports(t *testing.T, cases map[string]reportCase) {
 	t.Helper()
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
+			require.Equal(t, c.reasons, reasonNames(c.got))
 			require.Equal(t, c.verdict, c.got.Verdict)
 			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
 			for _, note := range c.got.safeStopNotes() { // holdings_test.go checks their words
