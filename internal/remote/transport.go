@@ -29,12 +29,10 @@ func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 		dial = dns.Dialer{Lookup: dns.LookupHost, LookupTimeout: stepTimeout, Timeout: stepTimeout}.DialContext
 	}
 
-	if secure != nil {
-		own := append(secure.Certificates, tls.Certificate{})[0] // the client certificate, or an empty one to send none
-		secure.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			c.wantsCertificate.Store(true)
-			return &own, nil
-		}
+	own := append(secure.Certificates, tls.Certificate{})[0] // the client certificate, or an empty one to send none
+	secure.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		c.wantsCertificate.Store(true)
+		return &own, nil
 	}
 
 	overtime := c.timeout / 5 // ok-to-stop and is-whole may run about this much longer than their timeout
