@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/remote"
 	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
@@ -55,7 +55,7 @@ func (e *refusalError) GRPCStatus() *status.Status {
 // failure converts err into an [answer], which the page shows in place of a result.
 func (p *page) failure(err error) *answer {
 	s := status.Convert(err)
-	errorInfo := remote.Detail[*errdetails.ErrorInfo](s)
+	errorInfo := apicodec.Detail[errdetails.ErrorInfo](s)
 	cause := causeOf(err)
 	a := &answer{
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
@@ -98,11 +98,11 @@ func (p *page) failure(err error) *answer {
 }
 
 func violations(err error) []*errdetails.BadRequest_FieldViolation {
-	return remote.Detail[*errdetails.BadRequest](status.Convert(err)).GetFieldViolations()
+	return apicodec.Detail[errdetails.BadRequest](status.Convert(err)).GetFieldViolations()
 }
 
 func causeOf(err error) string {
-	return remote.Detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["cause"]
+	return apicodec.Detail[errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["cause"]
 }
 
 // mistakeAt returns a mistake in a request field such as node_ids or keys[3], or nil if the form has no such field.
@@ -151,7 +151,7 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 		}
 	}
 
-	counts := remote.Detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()
+	counts := apicodec.Detail[errdetails.ErrorInfo](status.Convert(err)).GetMetadata()
 	n, _ := strconv.Atoi(cmp.Or(counts["denied"], counts["violations"]))
 	n -= len(violations(err)) - len(blamed) // the count includes mistakes in other fields
 	switch {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/openfiles"
@@ -164,20 +165,10 @@ func statusIn(body []byte) *status.Status {
 	if lenient.Unmarshal(body, &p) != nil || p.GetCode() == 0 {
 		return nil
 	}
-	if s := status.FromProto(&p); Detail[*errdetails.ErrorInfo](s).GetDomain() == domain {
+	if s := status.FromProto(&p); apicodec.Detail[errdetails.ErrorInfo](s).GetDomain() == domain {
 		return s
 	}
 	return nil
-}
-
-// Detail returns the first detail of type T in a status, or nil if it has none.
-func Detail[T proto.Message](s *status.Status) (found T) {
-	for _, d := range s.Details() {
-		if found, ok := d.(T); ok {
-			return found
-		}
-	}
-	return found
 }
 
 const tooOld = "the service at %s is too old for this %s; upgrade it, or connect to Kafka directly"
@@ -186,12 +177,12 @@ const tooOld = "the service at %s is too old for this %s; upgrade it, or connect
 // that are written for API programmers: a failed authentication, an unknown field and an unknown path. It
 // returns any other status unchanged.
 func (c *Client) serviceError(ctx context.Context, path string, req proto.Message, s *status.Status) error {
-	info := Detail[*errdetails.ErrorInfo](s)
+	info := apicodec.Detail[errdetails.ErrorInfo](s)
 	switch info.GetReason() {
 	case ReasonUnauthenticated:
 		return failure(s.Code(), ReasonUnauthenticated, false, "the service at %s %s", c.base, c.whyUnauthenticated(s))
 	case "UNKNOWN_FIELD":
-		for _, violation := range Detail[*errdetails.BadRequest](s).GetFieldViolations() {
+		for _, violation := range apicodec.Detail[errdetails.BadRequest](s).GetFieldViolations() {
 			if field := req.ProtoReflect().Descriptor().Fields().ByJSONName(violation.GetField()); field != nil {
 				violation.Field = string(field.Name())
 				old := status.Convert(failure(codes.InvalidArgument, ReasonTooOld, false, "%s: "+tooOld, field.Name(), c.base, "option"))
@@ -215,7 +206,7 @@ func (c *Client) whyUnauthenticated(s *status.Status) string {
 	switch {
 	case c.token.value != "":
 		return fmt.Sprintf("refuses the login with the token of %s: %s", c.token.origin, s.Message())
-	case Detail[*errdetails.ErrorInfo](s).GetMetadata()["cause"] == "NO_CREDENTIALS":
+	case apicodec.Detail[errdetails.ErrorInfo](s).GetMetadata()["cause"] == "NO_CREDENTIALS":
 		return "needs a token; set COORDSVC_TOKEN, or give --token-file"
 	default:
 		return "refuses the login: " + s.Message()

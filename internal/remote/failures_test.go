@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
@@ -66,7 +67,7 @@ func TestProxyErrorsNameTheProxyAndSayWhetherToRetry(t *testing.T) {
 			require.ErrorContains(t, err, c.says)
 			require.ErrorContains(t, err, "the proxy "+c.scheme+"://"+c.address+" in "+c.variable)
 			require.NotRegexp(t, "s3cret|write http://|--ca-file|the service (runs|is running)", err.Error())
-			require.Equal(t, fmt.Sprint(c.retriable), Detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["retriable"])
+			require.Equal(t, fmt.Sprint(c.retriable), apicodec.Detail[errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["retriable"])
 		})
 	}
 }
