@@ -191,7 +191,6 @@ func (l *Limiter) add(c *connection) {
 		l.expectHandshake(c)
 	}
 	l.open[c.socket] = c
-	l.Pacer.ofConnections.Add(goroutinesByPort[c.port])
 	l.count(c.host, 1)
 	l.idle.addSilent(c)
 }
@@ -203,7 +202,6 @@ func (l *Limiter) forget(c *connection) {
 	}
 
 	delete(l.open, c.socket)
-	l.Pacer.ofConnections.Add(-goroutinesByPort[c.port])
 	l.count(c.host, -1-c.extra)
 	l.idle.remove(c)
 	if c.port == GRPCPort {

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"runtime"
+	"runtime/metrics"
 	"sync/atomic"
 	"time"
 
@@ -24,23 +25,21 @@ type Pacer struct {
 	MaxCalls int
 
 	calls atomic.Int64
-	// ofConnections is how many goroutines the open connections have even without a call.
-	ofConnections atomic.Int64
 	// surplusEnded is closed when there are few enough calls again. It is nil unless a connection has been waiting for that.
 	surplusEnded atomic.Pointer[chan struct{}]
 }
 
 const (
-	// spareGoroutines is how many goroutines the process may have besides those of the connections and of the calls that
-	// have begun. If it has more, further calls are probably waiting for a CPU.
-	spareGoroutines = 500
+	// maxRunnable is how many goroutines may be waiting for a CPU before the server counts as busy.
+	maxRunnable = 200
 	// stormReadBytes limits a read while the server is busy, because a compressed request takes only a few bytes.
 	stormReadBytes = 512
 	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
 	fewCalls = 100
 	// maxSurplus is how many calls beyond MaxCalls may be on their way to a refusal.
 	maxSurplus = 200
-	// maxPause limits each wait for those calls, so that no connection stands still if they are stuck.
+	// maxPause limits each wait for those calls, so that no connection stands still if they are stuck. It must be short,
+	// because a gRPC connection doesn't finish its responses either while it waits.
 	maxPause = 100 * time.Millisecond
 )
 
@@ -59,14 +58,11 @@ func (p *Pacer) End() {
 
 func (p *Pacer) mostCalls() int64 { return int64(p.MaxCalls + maxSurplus) }
 
-// goroutinesByPort has the usual number of goroutines of an idle connection. A gRPC channel often has a health stream.
-var goroutinesByPort = map[Port]int64{GRPCPort: 4, RESTPort: 2}
-
-// isBusy reports whether the limit on calls is reached, or whether calls are waiting for a CPU.
+// isBusy reports whether the limit on calls is reached, or whether many calls are waiting for a CPU.
 func (p *Pacer) isBusy() bool {
-	calls := p.calls.Load()
-	others := int64(runtime.NumGoroutine()) - calls - p.ofConnections.Load()
-	return calls >= int64(p.MaxCalls) || others > spareGoroutines
+	runnable := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
+	metrics.Read(runnable)
+	return runnable[0].Value.Uint64() > maxRunnable || p.calls.Load() >= int64(p.MaxCalls)
 }
 
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the

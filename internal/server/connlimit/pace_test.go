@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -80,14 +81,14 @@ func TestGRPCCallsRunWhileTheClientKeepsSending(t *testing.T) {
 	pacer := Pacer{MaxCalls: 2000}
 	var waiting atomic.Int64
 	var mostWaiting int64
-	for range 4 * spareGoroutines {
+	for range 4 * maxRunnable {
 		_, err := pacer.Tap(t.Context(), nil)
 		require.NoError(t, err)
 		mostWaiting = max(mostWaiting, waiting.Add(1))
 		go waiting.Add(-1)
 	}
 
-	require.Less(t, mostWaiting, int64(spareGoroutines*5/4))
+	require.Less(t, mostWaiting, int64(maxRunnable*5/4))
 }
 
 func TestConnectionWaitsOnlyWhileThereAreTooManySurplusCalls(t *testing.T) {
@@ -131,13 +132,28 @@ func TestCallsOfAClientThatHasGoneAreDropped(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 }
 
-func TestPacerCountsTheGoroutinesOfAConnectionUntilItCloses(t *testing.T) {
-	ours, _ := acceptTLS(t, "h2")
-	conns := ours.listener.conns
-	require.Equal(t, goroutinesByPort[RESTPort], conns.Pacer.ofConnections.Load())
+func TestOnlyGoroutinesThatWaitForACPUMakeTheServerBusy(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		pacer := Pacer{MaxCalls: 2000}
+		storm := make(chan struct{})
+		var isOver atomic.Bool
+		for range 10 * maxRunnable {
+			go func() {
+				<-storm
+				for !isOver.Load() {
+					runtime.Gosched()
+				}
+			}()
+		}
+		synctest.Wait()
+		assert.False(t, pacer.isBusy(), "the goroutines of idle connections are no storm")
 
-	for range 2 {
-		conns.ConnState(ours, http.StateClosed)
-		require.Zero(t, conns.Pacer.ofConnections.Load())
-	}
+		close(storm)
+		assert.True(t, pacer.isBusy())
+
+		isOver.Store(true)
+		synctest.Wait()
+		assert.False(t, pacer.isBusy())
+	})
 }
