@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -17,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -186,7 +186,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 		return nil, err
 	}
 
-	text, err := io.ReadAll(&reservingReader{from: body, memory: memory, reserved: reserved})
+	text, err := connlimit.ReadBody(c.r.Context(), &reservingReader{from: body, memory: memory, reserved: reserved})
 	var overLimit *http.MaxBytesError
 	switch {
 	case err == nil:

@@ -20,6 +20,7 @@ type connection struct {
 	port     Port
 	host     string
 	accepted time.Time
+	arriving byteCount // what has arrived of the request bodies that are being read, see [ReadBody]
 
 	// owner.mu guards the remaining fields.
 	calls  int  // the calls in progress, and the responses that may still be on their way

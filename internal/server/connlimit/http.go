@@ -11,10 +11,6 @@ import (
 // ConnState is the ConnState hook of the REST and admin ports. net/http keeps a connection active until it has written
 // the response, or with HTTP/2, all responses.
 func (l *Limiter) ConnState(socket net.Conn, state http.ConnState) {
-	if state == http.StateActive {
-		paceIfHTTP2(socket)
-	}
-
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.open[unwrap(socket)]
@@ -26,6 +22,7 @@ func (l *Limiter) ConnState(socket net.Conn, state http.ConnState) {
 	case state == http.StateActive && !c.active:
 		c.active = true
 		c.mayBeSending = false
+		paceIfHTTP2(socket, c)
 		l.beginCall(c)
 	case state == http.StateIdle && c.active:
 		c.active = false

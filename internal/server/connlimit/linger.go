@@ -28,7 +28,7 @@ type lingeringSocket struct {
 	*net.TCPConn
 	listener *limitedListener
 	lingered sync.Once
-	isPaced  atomic.Bool // see [lingeringSocket.Read]
+	paced    atomic.Pointer[connection] // nil unless [lingeringSocket.Read] paces this socket
 }
 
 // Close implements [net.Conn].

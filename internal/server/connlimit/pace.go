@@ -3,6 +3,7 @@ package connlimit
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"runtime"
 	"runtime/metrics"
@@ -103,25 +104,48 @@ func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 }
 
 // paceIfHTTP2 turns on the pacing in [lingeringSocket.Read] if socket uses HTTP/2. The TLS handshake must be complete.
-func paceIfHTTP2(socket net.Conn) {
+func paceIfHTTP2(socket net.Conn, c *connection) {
 	secured, ok := socket.(*tls.Conn)
 	if !ok {
 		return
 	}
-	if s, ok := secured.NetConn().(*lingeringSocket); ok {
-		s.isPaced.Store(secured.ConnectionState().NegotiatedProtocol == "h2")
+	s, ok := secured.NetConn().(*lingeringSocket)
+	if ok && secured.ConnectionState().NegotiatedProtocol == "h2" {
+		s.paced.Store(c)
 	}
 }
 
 // Read implements [net.Conn].
 func (s *lingeringSocket) Read(p []byte) (int, error) {
-	if s.isPaced.Load() {
-		pacer := &s.listener.conns.Pacer
+	if c := s.paced.Load(); c != nil {
+		pacer := &c.owner.Pacer
 		runtime.Gosched()
 		pacer.awaitSurplus()
 		if pacer.isBusy() {
-			p = p[:min(len(p), stormReadBytes)]
+			p = p[:min(len(p), stormReadBytes+int(c.arriving.Load()))]
 		}
 	}
 	return s.TCPConn.Read(p)
+}
+
+// ReadBody reads the body of an admitted REST call. Meanwhile, the reads of the call's connection grow with the body.
+// Otherwise the pacing would make a long body time out, and we would blame the client.
+func ReadBody(ctx context.Context, body io.Reader) ([]byte, error) {
+	c, ok := ctx.Value(connectionKey{}).(*connection)
+	if !ok {
+		return io.ReadAll(body)
+	}
+
+	text, err := io.ReadAll(io.TeeReader(body, &c.arriving))
+	c.arriving.Add(-int64(len(text)))
+	return text, err
+}
+
+// A byteCount counts the bytes that are written to it.
+type byteCount struct{ atomic.Int64 }
+
+// Write implements [io.Writer].
+func (n *byteCount) Write(p []byte) (int, error) {
+	n.Add(int64(len(p)))
+	return len(p), nil
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -70,10 +72,40 @@ func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 	require.Less(t, mostWaiting, int64(requests/4))
 }
 
+func TestReadsInAStormAreShortUnlessALongBodyIsArriving(t *testing.T) {
+	ours, theirs := acceptTLS(t, "h2")
+	ctx := context.WithValue(t.Context(), connectionKey{}, ours.paced.Load())
+	ours.listener.conns.Pacer.MaxCalls = 1
+	ours.listener.conns.Pacer.Begin()
+	buffer := make([]byte, 8*stormReadBytes)
+	readsAtOnce := func() int {
+		_, err := theirs.Write(buffer)
+		require.NoError(t, err)
+		n, err := ours.Read(buffer)
+		require.NoError(t, err)
+		return n
+	}
+	require.Equal(t, stormReadBytes, readsAtOnce())
+
+	body, client := io.Pipe()
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		_, err := ReadBody(ctx, body)
+		assert.ErrorIs(t, err, io.ErrUnexpectedEOF)
+	})
+	_, err := client.Write(make([]byte, 4*len(buffer)))
+	require.NoError(t, err)
+	require.Greater(t, readsAtOnce(), stormReadBytes)
+
+	client.CloseWithError(io.ErrUnexpectedEOF)
+	reading.Wait()
+	require.Equal(t, stormReadBytes, readsAtOnce())
+}
+
 func TestHTTP1ConnectionIsNotPaced(t *testing.T) {
 	ours, _ := acceptTLS(t, "http/1.1")
 
-	require.False(t, ours.isPaced.Load())
+	require.Nil(t, ours.paced.Load())
 }
 
 func TestGRPCCallsRunWhileTheClientKeepsSending(t *testing.T) {
