@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 )
 
 // These are the names of the settings whose limits a call can exceed. Config.OnLimit is called with one of them.
@@ -191,6 +192,16 @@ func (l *limiter) bodyTimeout() time.Duration {
 		return min(busyBodyTimeout, l.maxBodyTimeout)
 	}
 	return l.maxBodyTimeout
+}
+
+// bodyTimedOut returns the error for a request that has not arrived within the timeout. It blames the client only if the
+// server has not slowed down its connection meanwhile.
+func (l *limiter) bodyTimedOut(ctx context.Context, timeout time.Duration) error {
+	if connlimit.WasPaced(ctx, timeout) {
+		return overloaded("CALL_RATE", LimitCallsInFlight, int64(l.inFlight.max),
+			"so many calls are arriving that this instance could not read the request in time; retry in a second; if this persists, add instances")
+	}
+	return newStatus(codes.DeadlineExceeded, "REQUEST_TOO_SLOW", fmt.Sprintf("the request did not arrive completely within %v", timeout)).Err()
 }
 
 // reserveKeys reserves the memory for n keys. It returns an error if the call has too many keys, or if not

@@ -60,11 +60,11 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	timeout := l.bodyTimeout()
 	timer := time.AfterFunc(timeout, func() { // ends the call before the requestID interceptor can set the trailer
 		_ = grpc.SetTrailer(ctx, metadata.Pairs(requestIDHeader, requestIDOf(ctx)))
-		_ = stream.WriteStatus(tooSlow(timeout))
+		_ = stream.WriteStatus(status.Convert(l.bodyTimedOut(ctx, timeout)))
 	})
 	err := l.receiveMessage(ctx, stream, r.message.(proto.Message), memory)
 	if !timer.Stop() {
-		return tooSlow(timeout).Err()
+		return l.bodyTimedOut(ctx, timeout)
 	}
 	return err
 }

@@ -224,10 +224,11 @@ func TestEachConcurrentGRPCCallGetsTheFullTimeoutToSendItsRequest(t *testing.T) 
 			for n := i; time.Now().Before(ends); n++ {
 				pause := [...]time.Duration{0, 0, 0, limit / 2, limit, never}[n%6]
 				took, err := call(pause)
+				hasTimedOut := reasonOf(err) == "REQUEST_TOO_SLOW" || reasonOf(err) == "OVERLOADED" // the latter if the CPU is busy
 				switch {
 				case err == nil && pause == never:
 					t.Error("a call succeeded although it sent no message")
-				case err != nil && reasonOf(err) != "REQUEST_TOO_SLOW":
+				case err != nil && !hasTimedOut:
 					t.Error(err)
 				case err != nil && took < limit:
 					t.Errorf("a call was refused as too slow after %v, but the timeout is %v", took, limit)

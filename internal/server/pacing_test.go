@@ -2,6 +2,10 @@ package server
 
 import (
 	"context"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/server/connlimit"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 func TestStuckCallsSlowDownAConnectionButStuckHealthChecksDoNot(t *testing.T) {
@@ -40,5 +45,67 @@ func TestStuckCallsSlowDownAConnectionButStuckHealthChecksDoNot(t *testing.T) {
 			close(release)
 			require.False(t, pauses(), "the pauses must end with the calls")
 		})
+	}
+}
+
+func TestLateRequestIsTheClientsFaultOnlyIfItsConnectionWasNotPaced(t *testing.T) {
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, func(c *Config) {
+		c.MaxCallsInFlight = 10
+		c.bodyTimeout = 100 * time.Millisecond
+	})
+
+	// Each function begins a call whose request never arrives, and returns the server's error.
+	overGRPC := func(c *client) string {
+		stream, err := c.conn.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true}, coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName)
+		require.NoError(t, err)
+		return reasonOf(stream.RecvMsg(new(coordsvcv1.FindCoordinatorsResponse)))
+	}
+	overHTTP2 := func(c *client) string {
+		body, _ := io.Pipe()
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, c.rest+"/v1/coordinators:find", body)
+		require.NoError(t, err)
+		request.Header.Set("Content-Type", asJSON)
+		resp, err := c.http.Do(request)
+		require.NoError(t, err)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		require.NoError(t, err)
+		return string(text)
+	}
+
+	// Further calls keep the client's connections reading.
+	c := r.connect(t, ca)
+	otherCalls := func() {
+		_, _ = c.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+		_, _ = c.get(t.Context(), "/v1/brokers")
+	}
+	otherCalls()
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	var calling sync.WaitGroup
+	defer calling.Wait()
+	defer stop()
+	calling.Go(func() {
+		for ctx.Err() == nil {
+			otherCalls()
+		}
+	})
+
+	// On a slow machine, the other calls may lag behind a change of the load, so the first try may see the old state.
+	await := func(stall func(*client) string, reason string) {
+		for !strings.Contains(stall(c), reason) {
+			require.NoError(t, ctx.Err(), "no call failed with %s", reason)
+		}
+	}
+	for _, stall := range []func(*client) string{overGRPC, overHTTP2} {
+		for range r.conns.Pacer.MaxCalls {
+			r.conns.Pacer.Begin()
+		}
+		await(stall, "OVERLOADED")
+
+		for range r.conns.Pacer.MaxCalls {
+			r.conns.Pacer.End()
+		}
+		await(stall, "REQUEST_TOO_SLOW")
 	}
 }

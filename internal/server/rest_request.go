@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -16,7 +17,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -186,7 +186,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 		return nil, err
 	}
 
-	text, err := connlimit.ReadBody(c.r.Context(), &reservingReader{from: body, memory: memory, reserved: reserved})
+	text, err := io.ReadAll(&reservingReader{from: body, memory: memory, reserved: reserved})
 	var overLimit *http.MaxBytesError
 	switch {
 	case err == nil:
@@ -199,7 +199,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	case errors.As(err, &overLimit):
 		return nil, l.tooLarge(-1)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, tooSlow(timeout).Err()
+		return nil, l.bodyTimedOut(c.r.Context(), timeout)
 	default:
 		return nil, refuse(codes.InvalidArgument, "INCOMPLETE_BODY", "the body did not arrive completely: %s", err)
 	}

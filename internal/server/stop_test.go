@@ -253,9 +253,8 @@ func TestHealthWatchStreamsAreLimitedPerConnection(t *testing.T) {
 }
 
 // Anyone can open a health check and never send its request message. Such calls must not hold memory for long, or delay the
-// shutdown.
+// shutdown. The test runs alone, because the load of other tests would make the server report an overload instead.
 func TestClientsCannotTieUpTheServerWithUnfinishedGRPCHealthChecks(t *testing.T) {
-	t.Parallel()
 	// open begins n checks, and returns a channel that receives the error of each.
 	open := func(ctx context.Context, r *runningServer, n int) <-chan error {
 		errs := make(chan error, n)

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"net"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,7 +21,7 @@ type connection struct {
 	port     Port
 	host     string
 	accepted time.Time
-	arriving byteCount // what has arrived of the request bodies that are being read, see [ReadBody]
+	pacedAt  atomic.Pointer[time.Time] // when the [Pacer] last slowed it down
 
 	// owner.mu guards the remaining fields.
 	calls  int  // the calls in progress, and the responses that may still be on their way

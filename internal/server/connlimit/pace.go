@@ -3,7 +3,6 @@ package connlimit
 import (
 	"context"
 	"crypto/tls"
-	"io"
 	"net"
 	"runtime"
 	"runtime/metrics"
@@ -61,9 +60,12 @@ func (p *Pacer) mostCalls() int64 { return int64(p.MaxCalls + maxSurplus) }
 
 // isBusy reports whether the limit on calls is reached, or whether many calls are waiting for a CPU.
 func (p *Pacer) isBusy() bool {
+	if p.calls.Load() >= int64(p.MaxCalls) {
+		return true
+	}
 	runnable := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
 	metrics.Read(runnable)
-	return runnable[0].Value.Uint64() > maxRunnable || p.calls.Load() >= int64(p.MaxCalls)
+	return runnable[0].Value.Uint64() > maxRunnable
 }
 
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
@@ -91,10 +93,14 @@ var errClientGone = status.Error(codes.Canceled, "the client has closed the conn
 // If a client goes away in a storm, many of its calls are still unread. Tap drops them, because grpc-go would keep each one
 // in memory until it has read the last.
 func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
+	c, hasConnection := ctx.Value(connectionKey{}).(*connection)
 	isBusy := p.isBusy()
 	mayBeStorm := isBusy || p.calls.Load() > fewCalls
-	if c, ok := ctx.Value(connectionKey{}).(*connection); ok && mayBeStorm && isReset(c.socket) {
+	if hasConnection && mayBeStorm && isReset(c.socket) {
 		return ctx, errClientGone
+	}
+	if hasConnection && isBusy {
+		c.pacedAt.Store(new(time.Now()))
 	}
 	if isBusy { // unlike a read, a call is too frequent to yield each time
 		runtime.Gosched()
@@ -122,30 +128,19 @@ func (s *lingeringSocket) Read(p []byte) (int, error) {
 		runtime.Gosched()
 		pacer.awaitSurplus()
 		if pacer.isBusy() {
-			p = p[:min(len(p), stormReadBytes+int(c.arriving.Load()))]
+			c.pacedAt.Store(new(time.Now()))
+			p = p[:min(len(p), stormReadBytes)]
 		}
 	}
 	return s.TCPConn.Read(p)
 }
 
-// ReadBody reads the body of an admitted REST call. Meanwhile, the reads of the call's connection grow with the body.
-// Otherwise the pacing would make a long body time out, and we would blame the client.
-func ReadBody(ctx context.Context, body io.Reader) ([]byte, error) {
+// WasPaced reports whether the [Pacer] has slowed down the connection of ctx within the given time.
+func WasPaced(ctx context.Context, within time.Duration) bool {
 	c, ok := ctx.Value(connectionKey{}).(*connection)
 	if !ok {
-		return io.ReadAll(body)
+		return false
 	}
-
-	text, err := io.ReadAll(io.TeeReader(body, &c.arriving))
-	c.arriving.Add(-int64(len(text)))
-	return text, err
-}
-
-// A byteCount counts the bytes that are written to it.
-type byteCount struct{ atomic.Int64 }
-
-// Write implements [io.Writer].
-func (n *byteCount) Write(p []byte) (int, error) {
-	n.Add(int64(len(p)))
-	return len(p), nil
+	pacedAt := c.pacedAt.Load()
+	return pacedAt != nil && time.Since(*pacedAt) < within
 }

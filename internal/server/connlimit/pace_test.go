@@ -4,12 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -72,34 +70,33 @@ func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 	require.Less(t, mostWaiting, int64(requests/4))
 }
 
-func TestReadsInAStormAreShortUnlessALongBodyIsArriving(t *testing.T) {
-	ours, theirs := acceptTLS(t, "h2")
-	ctx := context.WithValue(t.Context(), connectionKey{}, ours.paced.Load())
-	ours.listener.conns.Pacer.MaxCalls = 1
-	ours.listener.conns.Pacer.Begin()
-	buffer := make([]byte, 8*stormReadBytes)
-	readsAtOnce := func() int {
-		_, err := theirs.Write(buffer)
-		require.NoError(t, err)
-		n, err := ours.Read(buffer)
-		require.NoError(t, err)
-		return n
+func TestConnectionCountsAsPacedOnlyWhileTheServerIsBusy(t *testing.T) {
+	for _, port := range []Port{GRPCPort, RESTPort} {
+		ours, theirs := acceptTLS(t, "h2")
+		ctx := context.WithValue(t.Context(), connectionKey{}, ours.paced.Load())
+		pacer := &ours.listener.conns.Pacer
+		pacer.MaxCalls = 1
+		receiveCall := func() {
+			_, err := theirs.Write([]byte{0})
+			require.NoError(t, err)
+			if port == GRPCPort {
+				_, err = pacer.Tap(ctx, nil)
+			} else {
+				_, err = ours.Read(make([]byte, 1))
+			}
+			require.NoError(t, err)
+		}
+
+		receiveCall()
+		require.False(t, WasPaced(ctx, time.Hour))
+
+		pacer.Begin()
+		receiveCall()
+		require.True(t, WasPaced(ctx, time.Hour))
+
+		pacer.End()
+		require.Eventually(t, func() bool { return !WasPaced(ctx, time.Millisecond) }, time.Minute, time.Millisecond)
 	}
-	require.Equal(t, stormReadBytes, readsAtOnce())
-
-	body, client := io.Pipe()
-	var reading sync.WaitGroup
-	reading.Go(func() {
-		_, err := ReadBody(ctx, body)
-		assert.ErrorIs(t, err, io.ErrUnexpectedEOF)
-	})
-	_, err := client.Write(make([]byte, 4*len(buffer)))
-	require.NoError(t, err)
-	require.Greater(t, readsAtOnce(), stormReadBytes)
-
-	client.CloseWithError(io.ErrUnexpectedEOF)
-	reading.Wait()
-	require.Equal(t, stormReadBytes, readsAtOnce())
 }
 
 func TestHTTP1ConnectionIsNotPaced(t *testing.T) {
