@@ -167,6 +167,33 @@ func TestLostQuorumKeepsItsWarningWhileConnectionsComeAndGo(t *testing.T) {
 	}
 }
 
+// The last records before the loss of a quorum don't reach all brokers, so a new connection may report another offset.
+func TestLostQuorumKeepsItsWarningIfASearchFindsABrokerThatIsOnlyAFewRecordsAhead(t *testing.T) {
+	for ahead, keepsWarning := range map[int64]bool{1: true, tolerance: true, 100: false} {
+		balancer := new(roundRobin)
+		balancer.sticks.Store(true)
+		withKRaft(t, kraftOptions{adjust: []func(*Config){balancer.asOnlyWay, withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
+			time.Sleep(time.Minute)
+			lostAt := k.current()
+			k.report(func(node int32, _ int64) int64 { return lostAt + map[int32]int64{1: ahead}[node] })
+			time.Sleep(staleWithin)
+			require.True(t, k.StandsStill())
+
+			balancer.sticks.Store(false)
+			hasKeptWarning := true
+			for range 2 * maxSearchPause / time.Second {
+				time.Sleep(time.Second)
+				hasKeptWarning = hasKeptWarning && k.StandsStill()
+			}
+			require.Equal(t, keepsWarning, hasKeptWarning, "%d records ahead", ahead)
+
+			k.report(healthyOffsets)
+			time.Sleep(offsetsInterval + time.Second)
+			require.False(t, k.StandsStill())
+		})
+	}
+}
+
 func TestFloorEndsIfAProxyKeepsTheConnectionsDuringARestore(t *testing.T) {
 	withoutIdleRecords(t, nil, func(t *testing.T, k *kraftCluster, offset *atomic.Int64) {
 		createTopics(offset, time.Minute, 2*time.Minute)

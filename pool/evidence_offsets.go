@@ -53,6 +53,7 @@ type frontier struct {
 	highest   int64 // the highest offset on an open connection that the lister doesn't omit
 	leader    *conn // a connection that has reported the highest offset, or nil
 	isStill   bool  // no offset grows, whatever the reason
+	stillAt   int64 // the highest offset during the latest standstill, or 0 if an offset has grown since
 	ticks     ticks
 	search    retest
 	// mayBeCached is set if the highest offset has never grown and its broker keeps failing, as behind a proxy that
@@ -153,9 +154,22 @@ func (c *Cluster) surveyOffsets(now instant) {
 			grows = grows || p.grows() && now.Sub(p.readAt) < 2*offsetsInterval
 		}
 	}
-	f.isStill = !grows && standsAt > 0 && standsAt+tolerance >= f.highest
+	f.judgeStandstill(standsAt, grows)
 	if unfamiliar != nil && f.highest+tolerance < f.floor {
 		c.doubtFloor(&unfamiliar.progress, now)
+	}
+}
+
+// judgeStandstill sets isStill. standsAt is the highest offset that has stood still on an open connection. A standstill
+// goes on if a new connection reports about the same offset, although it is too young to have stood still.
+func (f *frontier) judgeStandstill(standsAt int64, grows bool) {
+	hasStood := standsAt > 0 && standsAt+tolerance >= f.highest
+	goesOn := f.stillAt > 0 && f.leader != nil && f.stillAt-tolerance <= f.highest && f.highest <= f.stillAt+tolerance
+	f.isStill = !grows && (hasStood || goesOn)
+	if grows {
+		f.stillAt = 0
+	} else if hasStood {
+		f.stillAt = f.highest
 	}
 }
 
