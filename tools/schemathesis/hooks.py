@@ -54,6 +54,8 @@ def is_wider_than_its_schema(case, _):
 def depends_on_more_than_its_schema(case, response):
     if case.operation.path == "/v1/keys" and ("is not running" in response.text or "has no partition" in response.text):
         return True
+    if case.operation.path == "/v1/partitions" and "can't find broker" in response.text:
+        return True
     if response.status_code == 400 and "write a number with a unit" in response.text:
         return True
     query = as_dict(case.query)
