@@ -71,7 +71,10 @@ func TestPoolLeavesAStaleBrokerIfOnlyOneAddressWorks(t *testing.T) {
 			return kraftOptions{adjust: []func(*Config){new(roundRobin).asOnlyWay, withoutDiscovery}}
 		},
 		"slow link": func() kraftOptions {
-			return kraftOptions{roundTrip: 200 * time.Millisecond, adjust: []func(*Config){new(roundRobin).asOnlyWay}}
+			// The test holds every connection at once. Each dial that leads to the stale broker keeps the last place taken
+			// until the offset has had time to grow, and that can happen twice in a row.
+			waitsLonger := func(cfg *Config) { cfg.AcquireTimeout = 4 * time.Second }
+			return kraftOptions{roundTrip: 200 * time.Millisecond, adjust: []func(*Config){new(roundRobin).asOnlyWay, waitsLonger}}
 		},
 		"several IP addresses": func() kraftOptions { return kraftOptions{adjust: []func(*Config){viaOneName}} },
 	} {
