@@ -4,9 +4,11 @@ package keystore
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha1"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
@@ -100,15 +102,27 @@ func (s Store) loadJKS() (*keystore.KeyStore, error) {
 		return nil, errors.New("JCEKS stores are not supported; convert this one: keytool -importkeystore -srckeystore FILE -destkeystore NEW -deststoretype PKCS12")
 	}
 	entries := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	err := entries.Load(bytes.NewReader(s.Content), latin1(s.Password))
-	switch {
-	case err == nil, s.Password == "" && len(entries.Aliases()) > 0: // without a password, Java does not check the digest either
+	content := bytes.NewReader(s.Content)
+	if entries.Load(content, latin1(s.Password)) == nil {
 		return &entries, nil
-	case len(entries.Aliases()) > 0:
-		return nil, ErrPassword
-	default:
+	}
+	// If the store loads with a new digest, only the old digest didn't fit the password.
+	read := s.Content[:len(s.Content)-content.Len()] // Java ignores what follows the digest, such as a line break
+	if err := entries.Load(bytes.NewReader(withoutPassword(read)), nil); err != nil {
 		return nil, fmt.Errorf("the store is damaged: %w", err)
 	}
+	if s.Password != "" {
+		return nil, ErrPassword
+	}
+	return &entries, nil // without a password, Java does not check the digest either
+}
+
+// withoutPassword returns a copy of a JKS store that opens with the empty password. The store ends with a digest of
+// its password, a fixed phrase and its entries.
+func withoutPassword(store []byte) []byte {
+	entries := store[:max(len(store)-sha1.Size, 0)]
+	digest := sha1.Sum(slices.Concat([]byte("Mighty Aphrodite"), entries))
+	return slices.Concat(entries, digest[:])
 }
 
 // latin1 encodes a password with one byte per character, as the keystore-go library expects.

@@ -53,6 +53,26 @@ func TestJKSAndPKCS12TruststoresAreReadAndAWrongPasswordIsRejected(t *testing.T)
 	require.ErrorIs(t, err, ErrPassword)
 }
 
+func TestJKSStoreMayEndInALineBreak(t *testing.T) {
+	for password, want := range map[string]error{"changeit": nil, "": nil, "hunter2": ErrPassword} {
+		s := store(t, "truststore.jks", password)
+		s.Content = append(s.Content, "\r\n"...)
+		_, err := s.Trusted()
+		require.ErrorIs(t, err, want, "password %q", password)
+	}
+}
+
+func TestTruncatedJKSStoreIsDamagedWithAnyPassword(t *testing.T) {
+	for _, password := range []string{"changeit", "", "hunter2"} {
+		s := store(t, "two-keys.jks", password)
+		for len(s.Content) > len(magicJKS) {
+			s.Content = s.Content[:len(s.Content)-1]
+			_, err := s.Trusted()
+			require.ErrorContains(t, err, "the store is damaged", "password %q, %d bytes", password, len(s.Content))
+		}
+	}
+}
+
 func TestKeyPairIsReadFromJKSAndPKCS12Keystores(t *testing.T) {
 	jks := store(t, "keystore.jks", "changeit")
 	jks.KeyPassword = "key-pass"
