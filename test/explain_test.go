@@ -99,13 +99,13 @@ func openTransaction(t *testing.T, o operator) {
 // The given user starts without any ACL, and the command runs as the super user admin.
 func adviceRemovesADenial(t *testing.T, user operator) {
 	const key = "it's\t$(the) group"
-	tool, err := user.cluster.ACLTool(t.Context())
+	tools, err := user.cluster.Tools(t.Context())
 	require.NoError(t, err)
 	dir := t.TempDir()
 	settings := "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=" + saslPackage + `plain.PlainLoginModule required username="admin" password="s3cret";`
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "admin.properties"), []byte(settings), 0o600))
 
-	printed := exec.CommandContext(t.Context(), "bash", "-c", "kafka-acls.sh() { "+shell.Line(tool...)+` "$@"; }; `+user.awaitFinding(key, "NOT_ALLOWED").GetCommand())
+	printed := exec.CommandContext(t.Context(), "bash", "-c", "kafka-acls.sh() { "+shell.Line(tools["kafka-acls.sh"]...)+` "$@"; }; `+user.awaitFinding(key, "NOT_ALLOWED").GetCommand())
 	printed.Dir = dir
 	out, err := printed.CombinedOutput()
 	require.NoError(t, err, "%s", out)

@@ -17,6 +17,7 @@ type script struct {
 }
 
 var scripts = map[string]script{
+	"kafka-acls.sh":                {"kafka.admin.AclCommand", []int{4, 0}, "AclCommand"},
 	"kafka-cluster.sh":             {"kafka.tools.ClusterTool", []int{3, 5}, "ClusterTool"},
 	"kafka-consumer-groups.sh":     {"kafka.admin.ConsumerGroupCommand", []int{3, 8}, "consumer.group.ConsumerGroupCommand"},
 	"kafka-leader-election.sh":     {"kafka.admin.LeaderElectionCommand", []int{3, 7}, "LeaderElectionCommand"},
@@ -63,14 +64,4 @@ func (c *Cluster) toolLogging() ([]string, error) {
 		}
 	}
 	return []string{"-Dlog4j.configuration=file:" + log4j, "-Dlog4j2.configurationFile=" + log4j2}, nil
-}
-
-// ACLTool returns the command line that kafka-acls.sh runs. It always uses the tool from Kafka 3.7.2, because the newest
-// versions don't ship it in the broker's jars. The tool works with Kafka 2.1 and later.
-func (c *Cluster) ACLTool(ctx context.Context) ([]string, error) {
-	r, err := parseRelease("3.7.2")
-	if err != nil {
-		return nil, err
-	}
-	return c.javaCommand(ctx, r, []string{"-Dlog4j.configuration=none"}, "kafka.admin.AclCommand") // keeps the log out of the output
 }
