@@ -14,7 +14,7 @@ trap 'cat "$work/failures" 2>/dev/null || true; rm -rf "$work"' EXIT
 
 # Both runs need these programs. Each is given with its Debian package.
 programs=(
-  gcc=gcc make=make curl=curl jq=jq openssl=openssl zsh=zsh chromium=chromium java=openjdk-17-jdk-headless mvn=maven
+  gcc=gcc make=make curl=curl jq=jq openssl=openssl zsh=zsh chromium=chromium mvn=maven
   krb5kdc=krb5-kdc kadmin.local=krb5-admin-server kinit=krb5-user
 )
 
@@ -78,9 +78,8 @@ no_skipped_tests() { # REASON-REGEXP
 
 no_leftovers() { diff <(echo "$tree_before") <(echo "$(git status --porcelain)"); }
 
-# with_race runs a command with the race detector, which needs cgo. It uses the Go version that a newcomer installs,
-# while go.mod has the oldest version that works. GOFLAGS also applies to the programs that tests build, so no package
-# is compiled a second time without -race. Leaving out debug information saves more compile time.
+# with_race runs a command with the race detector, which needs cgo. GOFLAGS also applies to the programs that tests build,
+# so no package is compiled a second time without -race. Leaving out debug information saves more compile time.
 with_race() {
-  GOTOOLCHAIN=go1.27.3 CGO_ENABLED=1 GOFLAGS="$GOFLAGS -race -gcflags=all=-dwarf=false" "$@"
+  CGO_ENABLED=1 GOFLAGS="$GOFLAGS -race -gcflags=all=-dwarf=false" "$@"
 }

@@ -225,15 +225,15 @@ func (s *server) scrape(each func(series string, value float64)) error {
 	defer resp.Body.Close()
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {
-		i := strings.LastIndexByte(lines.Text(), ' ')
-		if i < 0 || strings.HasPrefix(lines.Text(), "#") {
+		series, number, found := strings.CutLast(lines.Text(), " ")
+		if !found || strings.HasPrefix(series, "#") {
 			continue
 		}
-		value, err := strconv.ParseFloat(lines.Text()[i+1:], 64)
+		value, err := strconv.ParseFloat(number, 64)
 		if err != nil {
 			return err
 		}
-		each(lines.Text()[:i], value)
+		each(series, value)
 	}
 	return lines.Err()
 }

@@ -28,11 +28,11 @@ const topicIDLength = 22
 // ParseSharePartition parses a key of type SHARE. It splits at the last two colons, because the group id may contain
 // colons too. Brokers without the fix for KAFKA-20183 reject such a group id with INVALID_REQUEST.
 func ParseSharePartition(key string) (SharePartition, error) {
-	rest, partition, ok := cutLast(key)
+	rest, partition, ok := strings.CutLast(key, ":")
 	if !ok {
 		return SharePartition{}, badSharePartition(key, "has no colon")
 	}
-	group, topic, ok := cutLast(rest)
+	group, topic, ok := strings.CutLast(rest, ":")
 	if !ok {
 		return SharePartition{}, badSharePartition(key, "has one colon")
 	}
@@ -53,14 +53,6 @@ func ParseSharePartition(key string) (SharePartition, error) {
 // String returns the share partition as a key of type SHARE.
 func (p SharePartition) String() string {
 	return p.GroupID + ":" + base64.RawURLEncoding.EncodeToString(p.TopicID[:]) + ":" + strconv.Itoa(int(p.Partition))
-}
-
-func cutLast(s string) (before, after string, found bool) {
-	i := strings.LastIndexByte(s, ':')
-	if i < 0 {
-		return "", "", false
-	}
-	return s[:i], s[i+1:], true
 }
 
 func parseTopicID(s string) (id [16]byte, ok bool) {

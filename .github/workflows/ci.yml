@@ -18,13 +18,17 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: golang:1.26-bookworm # .ci/run needs Go, root and Debian's packages
+      image: golang:1.27-bookworm # .ci/run needs Go, root and Debian's packages
       options: --init --shm-size 1g # Chromium needs shared memory
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # Go takes the version from the tags
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
       - uses: actions/cache@v5
         with:
           path: |

@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: python:3.15-bookworm
       # The test of the package scripts mounts a tmpfs, and Chromium needs shared memory.
       options: --init --cap-add SYS_ADMIN --security-opt apparmor=unconfined --shm-size 1g
     steps:
@@ -23,9 +23,16 @@ jobs:
         with:
           fetch-depth: 0 # Go takes the version from the tags
           persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
       - run: chown -R root:root . # git refuses a repository of another user
       - run: >-
           apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends jq zsh fish rpm
-          man-db systemd python3-venv chromium openjdk-17-jdk-headless maven krb5-kdc krb5-admin-server krb5-user
-          nginx haproxy
+          man-db systemd chromium maven krb5-kdc krb5-admin-server krb5-user nginx haproxy
       - run: HOME=/root make test-all

@@ -1,6 +1,6 @@
 module github.com/coordsvc/coordsvc/tools/grpcurl
 
-go 1.26.7
+go 1.27.0
 
 tool github.com/fullstorydev/grpcurl/cmd/grpcurl
 

@@ -1,6 +1,6 @@
 module github.com/coordsvc/coordsvc/tools/protoc
 
-go 1.26.7
+go 1.27.0
 
 tool (
 	github.com/grpc-ecosystem/grpc-gateway/v2/protoc-gen-grpc-gateway

@@ -12,10 +12,9 @@ import (
 // These constants describe Swagger UI, which the module swgui embeds for /docs. They are maintained by hand, because
 // swgui doesn't include Swagger UI's notices, and the build info lists only swgui itself.
 const (
-	swguiModule = "github.com/swaggest/swgui@v1.8.5"
-	// swaggerUIVersion comes from swgui's Makefile. Don't take it from the JavaScript bundle, which reports the
-	// previous version.
-	swaggerUIVersion   = "5.29.1"
+	swguiModule = "github.com/swaggest/swgui@v1.8.9"
+	// swaggerUIVersion comes from swgui's Makefile.
+	swaggerUIVersion   = "5.32.8"
 	swaggerUICopyright = "Copyright 2020-2021 SmartBear Software Inc."
 	swaggerUIBundled   = "The notices of the libraries that Swagger UI bundles are in the file swagger-ui-bundle.js.LICENSE.txt " +
 		"of the npm package swagger-ui-dist@" + swaggerUIVersion + "."

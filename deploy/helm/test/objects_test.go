@@ -22,6 +22,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	metavalidation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -71,10 +72,7 @@ func checkMetadata(t *testing.T, objects []object) {
 
 func checkLabels(t *testing.T, m map[string]string) {
 	t.Helper()
-	for k, v := range m {
-		require.Empty(t, validation.IsQualifiedName(k), k)
-		require.Empty(t, validation.IsValidLabelValue(v), "%s: %s", k, v)
-	}
+	require.Empty(t, metavalidation.ValidateLabels(m, nil))
 }
 
 // checkSelectors checks that the Deployment, Services, PodDisruptionBudget, NetworkPolicy and PodMonitor all select the

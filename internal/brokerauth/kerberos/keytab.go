@@ -41,8 +41,8 @@ func (p principal) isValid() bool {
 // parsePrincipal parses a Kerberos principal of the form name@REALM. A name without "@" gets defaultRealm. The empty
 // string gives the zero principal.
 func parsePrincipal(text, defaultRealm string) principal {
-	if at := strings.LastIndex(text, "@"); at >= 0 {
-		return principal{text[:at], text[at+1:]}
+	if name, realm, found := strings.CutLast(text, "@"); found {
+		return principal{name, realm}
 	}
 	if text == "" {
 		return principal{}

@@ -35,8 +35,8 @@ var keys = map[string]dialect{
 	"sasl.oauthbearer.extensions":                       forLibrdkafka,
 	"sasl.oauthbearer.assertion.file":                   forBoth,
 	"sasl.oauthbearer.assertion.private.key.file":       forBoth,
-	"https.ca.pem":      forLibrdkafka,
-	"https.ca.location": forLibrdkafka,
+	"https.ca.pem":                                      forLibrdkafka,
+	"https.ca.location":                                 forLibrdkafka,
 
 	"ssl.endpoint.identification.algorithm": forBoth,
 	"enable.ssl.certificate.verification":   forLibrdkafka,

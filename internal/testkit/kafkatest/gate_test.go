@@ -38,7 +38,7 @@ func requireRealOutcome(t *testing.T, versions ...string) string {
 }
 
 func TestIntegrationTestsSkipOrFailWithAReasonIfKafkaIsUnavailable(t *testing.T) {
-	const nothing = "real Kafka cannot be started here, missing: java (17 or later), mvn (Apache Maven)"
+	const nothing = "real Kafka cannot be started here, missing: java (25 or later), mvn (Apache Maven)"
 	tests := []struct {
 		name     string
 		env      map[string]string

@@ -19,7 +19,7 @@ import (
 func Available() error {
 	var missing []string
 	if _, err := javaPath(); err != nil {
-		missing = append(missing, "java (17 or later)")
+		missing = append(missing, "java (25 or later)")
 	}
 	if _, err := exec.LookPath("mvn"); err != nil {
 		missing = append(missing, "mvn (Apache Maven)")

@@ -1,6 +1,6 @@
 module github.com/coordsvc/coordsvc/tools/kubernetes/crds
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/prometheus-operator/prometheus-operator v0.85.0
