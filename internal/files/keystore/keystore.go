@@ -103,12 +103,13 @@ func (s Store) loadJKS() (*keystore.KeyStore, error) {
 	}
 	entries := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
 	content := bytes.NewReader(s.Content)
-	if entries.Load(content, latin1(s.Password)) == nil {
+	err := entries.Load(content, latin1(s.Password))
+	if err == nil {
 		return &entries, nil
 	}
 	// If the store loads with a new digest, only the old digest didn't fit the password.
 	read := s.Content[:len(s.Content)-content.Len()] // Java ignores what follows the digest, such as a line break
-	if err := entries.Load(bytes.NewReader(withoutPassword(read)), nil); err != nil {
+	if entries.Load(bytes.NewReader(withoutPassword(read)), nil) != nil {
 		return nil, fmt.Errorf("the store is damaged: %w", err)
 	}
 	if s.Password != "" {

@@ -68,7 +68,7 @@ func TestTruncatedJKSStoreIsDamagedWithAnyPassword(t *testing.T) {
 		for len(s.Content) > len(magicJKS) {
 			s.Content = s.Content[:len(s.Content)-1]
 			_, err := s.Trusted()
-			require.ErrorContains(t, err, "the store is damaged", "password %q, %d bytes", password, len(s.Content))
+			require.Regexp(t, "^the store is damaged: .*EOF$", err, "password %q, %d bytes", password, len(s.Content))
 		}
 	}
 }
