@@ -272,6 +272,7 @@ securityContext:
       type: [object, "null"]
       additionalProperties: false
       properties: {add: {type: array, items: {type: string}}, drop: {type: array, items: {type: string}}}
+    cgroupOptions: *profile
     privileged: *flag
     procMount: *text
     readOnlyRootFilesystem: *flag
