@@ -25,6 +25,12 @@ missing_packages() { # PROGRAM=PACKAGE...
   done
 }
 
+check_java() { # Debian 12 has no package for this version
+  local version
+  version=$("${JAVA_HOME:+$JAVA_HOME/bin/}javac" -version | grep -oE '[0-9]+' | head -n 1)
+  [ "${version:-0}" -ge 25 ] || { echo "The tests on real Kafka need a JDK of Java 25 or later."; return 1; }
+}
+
 # step runs a command, and prints one line about it. If the command fails, step also prints the output that explains
 # why, and adds a summary to the script's last lines.
 step() { # NAME COMMAND...

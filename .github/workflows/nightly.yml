@@ -26,6 +26,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: '1.27'
+          check-latest: true
           cache: false
       - uses: actions/setup-java@v5
         with:
