@@ -2,20 +2,17 @@ package server
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"strconv"
-	"strings"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 // bodyExample is the example body that error messages show. It is a FindCoordinatorsRequest, because no other RPC takes a
@@ -26,34 +23,34 @@ const bodyExample = `{"keyType":"GROUP","keys":["orders"],"timeout":"2.5s"}`
 // case.
 type jsonBody struct {
 	text    []byte
-	decoder *json.Decoder
+	decoder *jsontext.Decoder
 	fields  *requestFields
 	limits  *limiter
 }
 
 // readJSON parses text, which must be exactly one JSON object, and adds its values to fields.
 func readJSON(text []byte, fields *requestFields, limits *limiter) error {
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte order mark
-	b := &jsonBody{text: text, decoder: json.NewDecoder(bytes.NewReader(text)), fields: fields, limits: limits}
-	b.decoder.UseNumber()
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))                                           // a byte order mark
+	decoder := jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowDuplicateNames(true)) // member has a clearer error
+	b := &jsonBody{text: text, decoder: decoder, fields: fields, limits: limits}
 
 	if len(bytes.TrimSpace(text)) == 0 {
 		return refuse(codes.InvalidArgument, "EMPTY_BODY", "the body is empty; send a JSON object such as %s", bodyExample)
 	}
-	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
+	if !utf8.Valid(text) {
 		return b.invalid("it is not UTF-8")
 	}
 
-	if token, err := b.decoder.Token(); err != nil || token != json.Delim('{') {
+	if token, err := b.decoder.ReadToken(); err != nil || token.Kind() != jsontext.KindBeginObject {
 		return b.invalid("it must be a JSON object")
 	}
 	seen := map[protoreflect.Name]bool{}
-	for b.decoder.More() {
+	for b.decoder.PeekKind() != jsontext.KindEndObject {
 		if err := b.member(seen); err != nil {
 			return err
 		}
 	}
-	if _, err := b.decoder.Token(); err != nil { // the closing brace
+	if _, err := b.decoder.ReadToken(); err != nil { // the closing brace
 		return b.syntaxError(err)
 	}
 
@@ -65,11 +62,11 @@ func readJSON(text []byte, fields *requestFields, limits *limiter) error {
 
 // member reads one member of the JSON object, which is a field name and its value.
 func (b *jsonBody) member(seen map[protoreflect.Name]bool) error {
-	token, err := b.decoder.Token()
+	token, err := b.decoder.ReadToken()
 	if err != nil {
 		return b.syntaxError(err)
 	}
-	field, err := b.fields.find("field of the body", token.(string)) // the decoder guarantees a string here
+	field, err := b.fields.find("field of the body", token.String())
 	if err != nil {
 		return err
 	}
@@ -85,16 +82,16 @@ func (b *jsonBody) member(seen map[protoreflect.Name]bool) error {
 
 func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 	at := b.position()
-	switch token, err := b.decoder.Token(); {
+	switch token, err := b.decoder.ReadToken(); {
 	case err != nil:
 		return b.syntaxError(err)
-	case token == nil: // null means that the field is absent
+	case token.Kind() == jsontext.KindNull: // null means that the field is absent
 		return nil
-	case token != json.Delim('['):
+	case token.Kind() != jsontext.KindBeginArray:
 		return b.invalidValue(field, at, field.JSONName()+" must be a list")
 	}
 
-	for n := 0; b.decoder.More(); n++ {
+	for n := 0; b.decoder.PeekKind() != jsontext.KindEndArray; n++ {
 		if err := checkList(field, n+1); err != nil {
 			return err
 		}
@@ -106,7 +103,7 @@ func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 		}
 	}
 
-	if _, err := b.decoder.Token(); err != nil { // the closing bracket
+	if _, err := b.decoder.ReadToken(); err != nil { // the closing bracket
 		return b.syntaxError(err)
 	}
 	return nil
@@ -114,40 +111,37 @@ func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 
 func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error {
 	at := b.position()
-	token, err := b.decoder.Token()
+	token, err := b.decoder.ReadToken()
 	if err != nil {
 		return b.syntaxError(err)
 	}
 
 	kind := field.Kind()
 	isText := kind == protoreflect.StringKind || field.Enum() != nil || isDuration(field)
-	switch value := token.(type) {
-	case nil:
+	value := token.String()
+	switch token.Kind() {
+	case jsontext.KindNull:
 		if !inList { // null means that the field is absent
 			return nil
 		}
-	case string:
+	case jsontext.KindString:
 		if !isText {
 			break
-		}
-		if strings.ContainsRune(value, utf8.RuneError) && protojson.Unmarshal(b.text[at:b.decoder.InputOffset()], &wrapperspb.StringValue{}) != nil {
-			return b.invalidValue(field, at, `a string has an unpaired surrogate (\ud800 to \udfff), which is not a character`)
 		}
 		if field.Enum() != nil && enumNamed(field, value) == nil {
 			return refuseEnum(field, value)
 		}
 		return b.fields.add(field, value)
-	case bool:
+	case jsontext.KindTrue, jsontext.KindFalse:
 		if kind == protoreflect.BoolKind {
-			return b.fields.add(field, strconv.FormatBool(value))
+			return b.fields.add(field, value)
 		}
-	case json.Number:
+	case jsontext.KindNumber:
 		if !isText && kind != protoreflect.BoolKind || field.Enum() != nil {
-			text := value.String()
-			if f, err := value.Float64(); err == nil && f == math.Trunc(f) && math.Abs(f) < 1<<53 {
-				text = strconv.FormatInt(int64(f), 10) // some programs write 1 as 1.0
+			if f, err := strconv.ParseFloat(value, 64); err == nil && f == math.Trunc(f) && math.Abs(f) < 1<<53 {
+				value = strconv.FormatInt(int64(f), 10) // some programs write 1 as 1.0
 			}
-			return b.fields.add(field, text)
+			return b.fields.add(field, value)
 		}
 	}
 
@@ -165,10 +159,11 @@ func (b *jsonBody) position() int64 {
 }
 
 func (b *jsonBody) syntaxError(err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	syntax, ok := errors.AsType[*jsontext.SyntacticError](err)
+	if !ok || errors.Is(err, io.ErrUnexpectedEOF) {
 		return b.invalidAt(int64(len(b.text)), "it ends unexpectedly")
 	}
-	return b.invalidAt(b.position(), err.Error())
+	return b.invalidAt(syntax.ByteOffset, syntax.Err.Error())
 }
 
 // invalidValue is like invalidAt, but also names the field in a BadRequest detail.

@@ -174,7 +174,9 @@ func TestRESTAnswersValidRequestsAndRejectsInvalidOnesWithAReason(t *testing.T) 
 		{name: "timeout in another unit", method: "POST", target: find, contentType: asJSON, body: `{"keys":["orders"],"timeout":"1 min"}`, status: 200, want: listFound},
 		{name: "timeout without a unit", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],"timeout":"500"}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "body is not UTF-8", method: "POST", target: find, contentType: asJSON, body: "{\"keys\":[\"\xff\"]}", status: 400, reason: "INVALID_ARGUMENT", says: []string{"UTF-8"}},
-		{name: "half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\ud800"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"an unpaired surrogate"}},
+		{name: "half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\ud800"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"(line 1:11): invalid surrogate pair"}},
+		{name: "comma after the last key", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a",]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"(line 1:13): invalid character ','"}},
+		{name: "no closing brace", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"]`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"(line 1:14): it ends unexpectedly"}},
 		{name: "deeply nested", method: "POST", target: find, contentType: asJSON, body: `{"keys":` + strings.Repeat("[", 100_000) + `}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "form", method: "POST", target: find, contentType: form, body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE", says: []string{form, "application/json"}},
 		{name: "plain text", method: "POST", target: find, contentType: "text/plain", body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
@@ -312,6 +314,9 @@ func TestRESTRejectsMalformedHTTPButAcceptsUnusualValidRequests(t *testing.T) {
 	requireStatus(t, got, "HEADERS_TOO_LARGE", "/v1/coordinators:find")
 	require.Contains(t, string(r.doAt(t, r.AdminAddr(), "GET", "/metrics", "").body), "coordsvc_rest_refusals_total{status=\"431\"} 1\n")
 	require.Contains(t, r.log.String(), "HEADERS_TOO_LARGE")
+
+	got = exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n"+strings.Repeat("X-Small: x\r\n", 1000)+"\r\n")
+	require.Equal(t, 200, got.status, "only the size of the headers is limited")
 
 	got = exchange(t, r.HTTPAddr(), "OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 204, got.status)
