@@ -194,10 +194,10 @@ func (l *limiter) bodyTimeout() time.Duration {
 	return l.maxBodyTimeout
 }
 
-// bodyTimedOut returns the error for a request that has not arrived within the timeout. It blames the client only if the
-// server has not slowed down its connection meanwhile.
-func (l *limiter) bodyTimedOut(ctx context.Context, timeout time.Duration) error {
-	if connlimit.WasPaced(ctx, timeout) {
+// bodyTimedOut returns the error for a request that has not arrived within the timeout. It blames the client unless the
+// server has paused its connection for a noticeable part of that time. pausedBefore is [connlimit.Paused] at the start.
+func (l *limiter) bodyTimedOut(ctx context.Context, timeout, pausedBefore time.Duration) error {
+	if connlimit.Paused(ctx)-pausedBefore > timeout/10 {
 		return overloaded("CALL_RATE", LimitCallsInFlight, int64(l.inFlight.max),
 			"so many calls are arriving that this instance could not read the request in time; retry in a second; if this persists, add instances")
 	}

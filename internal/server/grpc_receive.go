@@ -58,13 +58,14 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 		return r.decode(r.message)
 	}
 	timeout := l.bodyTimeout()
+	pausedBefore := connlimit.Paused(ctx)
 	timer := time.AfterFunc(timeout, func() { // ends the call before the requestID interceptor can set the trailer
 		_ = grpc.SetTrailer(ctx, metadata.Pairs(requestIDHeader, requestIDOf(ctx)))
-		_ = stream.WriteStatus(status.Convert(l.bodyTimedOut(ctx, timeout)))
+		_ = stream.WriteStatus(status.Convert(l.bodyTimedOut(ctx, timeout, pausedBefore)))
 	})
 	err := l.receiveMessage(ctx, stream, r.message.(proto.Message), memory)
 	if !timer.Stop() {
-		return l.bodyTimedOut(ctx, timeout)
+		return l.bodyTimedOut(ctx, timeout, pausedBefore)
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func TestLateRequestIsTheClientsFaultOnlyIfItsConnectionWasNotPaced(t *testing.T
 	ca := kafkatest.NewAuthority(t, "ca")
 	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, func(c *Config) {
 		c.MaxCallsInFlight = 10
-		c.bodyTimeout = 100 * time.Millisecond
+		c.bodyTimeout = 250 * time.Millisecond
 	})
 
 	// Each function begins a call whose request never arrives, and returns the server's error.
@@ -97,13 +97,14 @@ func TestLateRequestIsTheClientsFaultOnlyIfItsConnectionWasNotPaced(t *testing.T
 			require.NoError(t, ctx.Err(), "no call failed with %s", reason)
 		}
 	}
+	const stuckCalls = 1000
 	for _, stall := range []func(*client) string{overGRPC, overHTTP2} {
-		for range r.conns.Pacer.MaxCalls {
+		for range stuckCalls {
 			r.conns.Pacer.Begin()
 		}
 		await(stall, "OVERLOADED")
 
-		for range r.conns.Pacer.MaxCalls {
+		for range stuckCalls {
 			r.conns.Pacer.End()
 		}
 		await(stall, "REQUEST_TOO_SLOW")

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -178,6 +179,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 	connection := http.NewResponseController(c.w)
 	timeout := l.bodyTimeout()
+	pausedBefore := connlimit.Paused(c.r.Context())
 	_ = connection.SetReadDeadline(time.Now().Add(timeout)) // a test's ResponseRecorder doesn't support deadlines
 
 	body := http.MaxBytesReader(c.w, c.r.Body, limit)
@@ -199,7 +201,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	case errors.As(err, &overLimit):
 		return nil, l.tooLarge(-1)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, l.bodyTimedOut(c.r.Context(), timeout)
+		return nil, l.bodyTimedOut(c.r.Context(), timeout, pausedBefore)
 	default:
 		return nil, refuse(codes.InvalidArgument, "INCOMPLETE_BODY", "the body did not arrive completely: %s", err)
 	}

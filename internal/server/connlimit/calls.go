@@ -21,7 +21,7 @@ type connection struct {
 	port     Port
 	host     string
 	accepted time.Time
-	pacedAt  atomic.Pointer[time.Time] // when the [Pacer] last slowed it down
+	paused   atomic.Int64 // see [Paused]
 
 	// owner.mu guards the remaining fields.
 	calls  int  // the calls in progress, and the responses that may still be on their way

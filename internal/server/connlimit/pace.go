@@ -68,6 +68,14 @@ func (p *Pacer) isBusy() bool {
 	return runnable[0].Value.Uint64() > maxRunnable
 }
 
+// pause lets other calls run first, and returns how long that took.
+func (p *Pacer) pause() time.Duration {
+	start := time.Now()
+	runtime.Gosched()
+	p.awaitSurplus()
+	return time.Since(start)
+}
+
 // awaitSurplus waits for the surplus calls to end. It never waits for a call in flight, which may need its body from the
 // same connection.
 func (p *Pacer) awaitSurplus() {
@@ -99,13 +107,13 @@ func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	if hasConnection && mayBeStorm && isReset(c.socket) {
 		return ctx, errClientGone
 	}
-	if hasConnection && isBusy {
-		c.pacedAt.Store(new(time.Now()))
+	if !isBusy { // unlike a read, a call is too frequent to pause each time
+		return ctx, nil
 	}
-	if isBusy { // unlike a read, a call is too frequent to yield each time
-		runtime.Gosched()
+	paused := p.pause()
+	if hasConnection {
+		c.paused.Add(int64(paused))
 	}
-	p.awaitSurplus()
 	return ctx, nil
 }
 
@@ -125,22 +133,20 @@ func paceIfHTTP2(socket net.Conn, c *connection) {
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if c := s.paced.Load(); c != nil {
 		pacer := &c.owner.Pacer
-		runtime.Gosched()
-		pacer.awaitSurplus()
+		paused := pacer.pause()
 		if pacer.isBusy() {
-			c.pacedAt.Store(new(time.Now()))
+			c.paused.Add(int64(paused))
 			p = p[:min(len(p), stormReadBytes)]
 		}
 	}
 	return s.TCPConn.Read(p)
 }
 
-// WasPaced reports whether the [Pacer] has slowed down the connection of ctx within the given time.
-func WasPaced(ctx context.Context, within time.Duration) bool {
+// Paused returns how long in all the [Pacer] has kept the connection of ctx from reading while the server was busy.
+func Paused(ctx context.Context) time.Duration {
 	c, ok := ctx.Value(connectionKey{}).(*connection)
 	if !ok {
-		return false
+		return 0
 	}
-	pacedAt := c.pacedAt.Load()
-	return pacedAt != nil && time.Since(*pacedAt) < within
+	return time.Duration(c.paused.Load())
 }

@@ -70,7 +70,7 @@ func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 	require.Less(t, mostWaiting, int64(requests/4))
 }
 
-func TestConnectionCountsAsPacedOnlyWhileTheServerIsBusy(t *testing.T) {
+func TestPausesCountOnlyWhileTheServerIsBusy(t *testing.T) {
 	for _, port := range []Port{GRPCPort, RESTPort} {
 		ours, theirs := acceptTLS(t, "h2")
 		ctx := context.WithValue(t.Context(), connectionKey{}, ours.paced.Load())
@@ -88,14 +88,16 @@ func TestConnectionCountsAsPacedOnlyWhileTheServerIsBusy(t *testing.T) {
 		}
 
 		receiveCall()
-		require.False(t, WasPaced(ctx, time.Hour))
+		require.Zero(t, Paused(ctx))
 
-		pacer.Begin()
+		pacer.calls.Store(pacer.mostCalls() + 1)
 		receiveCall()
-		require.True(t, WasPaced(ctx, time.Hour))
+		paused := Paused(ctx)
+		require.GreaterOrEqual(t, paused, maxPause)
 
-		pacer.End()
-		require.Eventually(t, func() bool { return !WasPaced(ctx, time.Millisecond) }, time.Minute, time.Millisecond)
+		pacer.calls.Store(0)
+		receiveCall()
+		require.Equal(t, paused, Paused(ctx))
 	}
 }
 
