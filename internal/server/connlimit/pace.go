@@ -33,7 +33,7 @@ const (
 	// maxRunnable is how many goroutines may be waiting for a CPU before the server counts as busy.
 	maxRunnable = 200
 	// stormReadBytes limits a read while the server is busy, because a compressed request takes only a few bytes.
-	stormReadBytes = 512
+	stormReadBytes = 256
 	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
 	fewCalls = 100
 	// maxSurplus is how many calls beyond MaxCalls may be on their way to a refusal.
