@@ -143,6 +143,7 @@ func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error 
 			}
 			return b.fields.add(field, value)
 		}
+	default: // no field takes an object or a nested list
 	}
 
 	name := field.JSONName()
