@@ -133,16 +133,15 @@ func paceIfHTTP2(socket net.Conn, c *connection) {
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if c := s.paced.Load(); c != nil {
 		pacer := &c.owner.Pacer
-		paused := pacer.pause()
+		c.paused.Add(int64(pacer.pause()))
 		if pacer.isBusy() {
-			c.paused.Add(int64(paused))
 			p = p[:min(len(p), stormReadBytes)]
 		}
 	}
 	return s.TCPConn.Read(p)
 }
 
-// Paused returns how long in all the [Pacer] has kept the connection of ctx from reading while the server was busy.
+// Paused returns how long in all the [Pacer] has kept the connection of ctx from reading.
 func Paused(ctx context.Context) time.Duration {
 	c, ok := ctx.Value(connectionKey{}).(*connection)
 	if !ok {

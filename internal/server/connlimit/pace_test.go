@@ -70,34 +70,32 @@ func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 	require.Less(t, mostWaiting, int64(requests/4))
 }
 
-func TestPausesCountOnlyWhileTheServerIsBusy(t *testing.T) {
+func TestPauseCountsAlthoughTheSurplusEndsDuringIt(t *testing.T) {
 	for _, port := range []Port{GRPCPort, RESTPort} {
 		ours, theirs := acceptTLS(t, "h2")
 		ctx := context.WithValue(t.Context(), connectionKey{}, ours.paced.Load())
 		pacer := &ours.listener.conns.Pacer
 		pacer.MaxCalls = 1
-		receiveCall := func() {
-			_, err := theirs.Write([]byte{0})
-			require.NoError(t, err)
+		_, err := theirs.Write([]byte{0})
+		require.NoError(t, err)
+		before := Paused(ctx)
+
+		synctest.Test(t, func(t *testing.T) {
+			const pause = maxPause / 2
+			pacer.calls.Store(pacer.mostCalls() + 1)
+			time.AfterFunc(pause, func() {
+				for pacer.calls.Load() > 0 {
+					pacer.End()
+				}
+			})
 			if port == GRPCPort {
 				_, err = pacer.Tap(ctx, nil)
 			} else {
 				_, err = ours.Read(make([]byte, 1))
 			}
 			require.NoError(t, err)
-		}
-
-		receiveCall()
-		require.Zero(t, Paused(ctx))
-
-		pacer.calls.Store(pacer.mostCalls() + 1)
-		receiveCall()
-		paused := Paused(ctx)
-		require.GreaterOrEqual(t, paused, maxPause)
-
-		pacer.calls.Store(0)
-		receiveCall()
-		require.Equal(t, paused, Paused(ctx))
+			require.Equal(t, pause, Paused(ctx)-before)
+		})
 	}
 }
 
