@@ -315,8 +315,10 @@ func TestRESTRejectsMalformedHTTPButAcceptsUnusualValidRequests(t *testing.T) {
 	require.Contains(t, string(r.doAt(t, r.AdminAddr(), "GET", "/metrics", "").body), "coordsvc_rest_refusals_total{status=\"431\"} 1\n")
 	require.Contains(t, r.log.String(), "HEADERS_TOO_LARGE")
 
-	got = exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n"+strings.Repeat("X-Small: x\r\n", 1000)+"\r\n")
-	require.Equal(t, 200, got.status, "only the size of the headers is limited")
+	for lines, want := range map[int]int{500: 200, 501: 431} {
+		got = exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n"+strings.Repeat("X-Small: x\r\n", lines-1)+"\r\n")
+		require.Equal(t, want, got.status, "%d header lines", lines)
+	}
 
 	got = exchange(t, r.HTTPAddr(), "OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 204, got.status)

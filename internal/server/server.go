@@ -242,7 +242,6 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		TLSConfig:                    access.restTLS(),
 		HTTP2:                        &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes, MaxConcurrentStreams: maxConcurrentStreams},
 		MaxHeaderBytes:               4 * maxHeaderBytes, // above our own limit, which checkHead enforces with a clearer error
-		MaxHeaderValueCount:          maxHeaderBytes,     // we limit only the size, as for gRPC
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
 	}
