@@ -133,7 +133,11 @@ func paceIfHTTP2(socket net.Conn, c *connection) {
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if c := s.paced.Load(); c != nil {
 		pacer := &c.owner.Pacer
-		c.paused.Add(int64(pacer.pause()))
+		wasBusy := pacer.isBusy()
+		paused := pacer.pause()
+		if wasBusy { // otherwise, the connection has only let its own calls run
+			c.paused.Add(int64(paused))
+		}
 		if pacer.isBusy() {
 			p = p[:min(len(p), stormReadBytes)]
 		}
@@ -141,7 +145,7 @@ func (s *lingeringSocket) Read(p []byte) (int, error) {
 	return s.TCPConn.Read(p)
 }
 
-// Paused returns how long in all the [Pacer] has kept the connection of ctx from reading.
+// Paused returns how long in all the [Pacer] has kept the connection of ctx from reading because the server was busy.
 func Paused(ctx context.Context) time.Duration {
 	c, ok := ctx.Value(connectionKey{}).(*connection)
 	if !ok {
