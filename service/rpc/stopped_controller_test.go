@@ -114,7 +114,6 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 		"a host and a port":          {fetchingQuorum{voters: three, stopped: 9}, &request{Hosts: []string{"broker-1:9092"}}, "", atOnce},
 		"a controller's host":        {fetchingQuorum{voters: three}, &request{Hosts: controllerHost}, "", oneFetch},
 		"a broker may share it":      {oneReplica, &request{Hosts: controllerHost}, "HOST_MAY_HAVE_BROKER", atOnce},
-		"its broker is named":        {oneReplica, &request{Hosts: controllerHost, NodeIds: []int32{1}}, "", oneFetch},
 		"a controller's port":        {oneReplica, &request{Hosts: []string{"controller-8:9093"}}, "", oneFetch},
 		"a rack, stopped":            {fetchingQuorum{voters: three, stopped: 9}, &request{Racks: []string{"a"}}, "RACK_MAY_HAVE_VOTER", untilLagging},
 		"only brokers vote":          {fetchingQuorum{voters: []int32{1, 2, 3}}, &request{NodeIds: []int32{2}}, "", atOnce},
@@ -129,6 +128,41 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 				require.NoError(t, err)
 				require.Equal(t, tc.reason, strings.Join(namesOfReasons(resp.GetReasons()), " "), resp.GetMessage())
 				require.Less(t, time.Since(began), tc.within)
+			})
+		})
+	}
+}
+
+func TestControllersHostPassesOnlyIfEveryBrokerCanStopWhateverElseIsNamed(t *testing.T) {
+	type request = coordsvcv1.OkToStopRequest
+	others := map[string]*request{
+		"nothing":           {},
+		"a broker's id":     {NodeIds: []int32{1}},
+		"a broker's host":   {Hosts: []string{"broker-1"}},
+		"a broker's port":   {Hosts: []string{"broker-1:9092"}},
+		"a rack":            {Racks: []string{"a"}},
+		"the controller id": {NodeIds: []int32{8}},
+	}
+	onlyReplica := []democluster.Topic{{Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}
+
+	for name, req := range others {
+		req.Hosts = append(req.GetHosts(), "controller-8")
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				check := func(topics []democluster.Topic) *coordsvcv1.OkToStopResponse {
+					s := fetchingQuorum{voters: []int32{7, 8, 9}, topics: topics}.link(t).service(t)
+					resp, err := invoke(t.Context(), s, req, (*CoordinatorService).OkToStop)
+					require.NoError(t, err)
+					return resp
+				}
+				require.Empty(t, check(nil).GetReasons(), "a healthy cluster passes")
+
+				blocked := check(onlyReplica)
+				require.Equal(t, []string{"HOST_MAY_HAVE_BROKER"}, namesOfReasons(blocked.GetReasons()))
+				require.Len(t, blocked.GetSummary().GetSuggestions(), 1)
+
+				req.IgnoreTopics = blocked.GetSummary().GetSuggestions()[0].GetValues()
+				require.Empty(t, check(onlyReplica).GetReasons(), "the suggested exception helps")
 			})
 		})
 	}

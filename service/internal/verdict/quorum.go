@@ -231,7 +231,8 @@ func hostMayHaveBroker(s *Stop) *Reason {
 		return nil
 	}
 	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
-	r := &Reason{Message: message, Advice: idsInsteadOfHost, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	advice := joinSteps(blocked.Summary().Action, idsInsteadOfHost)
+	r := &Reason{Message: message, Advice: advice, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
 	r.effects = []string{blocked.answer("") + ", because " + blocked.Cause}
 	return r
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
 func withIgnoreQuorum(c *cluster) { c.options.IgnoreQuorum = true }
@@ -108,7 +110,9 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 		Headline: "Do not stop controller 9 yet, because broker 2 may run on this host under another name.",
 		Cause:    "broker 2 may run on this host under another name",
 		Effects:  []string{`It is not safe to stop broker 2, because 1 partition of topic "a" would go offline.`},
-		Action:   "If you know which nodes will stop, pass their ids instead of the host.",
+		Action: `Raise the replication factor of topic "a", or add an exception for topic "a" to accept the risk. ` +
+			"If you know which nodes will stop, pass their ids instead of the host.",
 	}, both.Summary())
+	require.Contains(t, both.Exceptions(), suggest.IgnoreTopics([]string{"a"}))
 	require.Subset(t, judge(controller, byHost, dedicated).Needed(), nodes("123"), "the second look must cover every broker")
 }
