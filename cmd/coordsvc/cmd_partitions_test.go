@@ -34,7 +34,7 @@ func TestPartitionsEndsWithTheTotalsOfEachBroker(t *testing.T) {
 		{"outage", "partitions -b 2", "2 0 0 0"},
 		{"crashed", "partitions", "1 51 809 0, 2 51 - -, 3 48 754 0"},
 		{"loading", "partitions", "1 51 6+ 0, 2 51 9 0, 3 48 5 0"},
-		{"hidden", "partitions", ""},
+		{"hidden", "partitions", "1 - - -, 2 - - -, 3 - - -"},
 	} {
 		t.Run(test.scene+" "+test.command, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
