@@ -13,11 +13,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/service"
 )
 
 // A printer prints the results of a lookup as they arrive. Its methods return no errors, because it writes to a
@@ -143,14 +143,11 @@ var explainableErrors = []kafkawire.ErrorCode{
 // otherwise the error's own message.
 func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
 	failure := result.GetError()
-	switch {
-	case slices.ContainsFunc(explainableErrors, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }):
+	if slices.ContainsFunc(explainableErrors, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
 		return pointToExplain(p.keyType, result.GetKey())
-	case failure.GetReason() == string(service.ReasonDeadlineExceeded): // the error of a single key carries no suggestions
-		return displayText(failure.GetMessage()) + "\nTo see the state of the brokers, run: coordsvc brokers"
-	default:
-		return displayText(failure.GetMessage())
 	}
+	withFlags := suggestions.Replacer(failure.GetSuggestions(), wordsFor)
+	return displayText(withFlags(failure.GetMessage()))
 }
 
 // pointToExplain returns a sentence that tells the user to run "coordsvc explain" for the key.

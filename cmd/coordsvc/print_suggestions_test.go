@@ -139,11 +139,23 @@ func TestErrorOfACallHasItsSuggestionAsAFlagAndAsALink(t *testing.T) {
 	})
 }
 
-func TestKeyThatTimesOutInALookupPointsToTheBrokersCommand(t *testing.T) {
+func TestErrorOfOneKeyHasItsSuggestionsAsFlagsAndCommands(t *testing.T) {
+	message := "retry with " + suggest.Timeout.Phrase + ", or see " + suggest.BrokerOverview.Phrase
+	late := &coordsvcv1.LookupError{Reason: "DEADLINE_EXCEEDED", Message: message, Suggestions: allSuggestions()}
+
 	var out strings.Builder
-	late := &coordsvcv1.LookupError{Reason: "DEADLINE_EXCEEDED", Message: "no broker answered"}
 	table := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, style{})
 	table.results([]*coordsvcv1.CoordinatorResult{found("a", 1, "kafka-1"), {Key: "b", Outcome: &coordsvcv1.CoordinatorResult_Error{Error: late}}})
 	table.end(1)
-	require.Contains(t, out.String(), "DEADLINE_EXCEEDED: no broker answered\nTo see the state of the brokers, run: coordsvc brokers\n")
+	require.Contains(t, out.String(), "DEADLINE_EXCEEDED: retry with a longer --timeout, or see coordsvc brokers\n")
+}
+
+func TestPartitionsEndsWithTheTotalsOfABrokerThatLeadsNothing(t *testing.T) {
+	none := &coordsvcv1.Total{Complete: true}
+	resp := &coordsvcv1.ListPartitionsResponse{Totals: []*coordsvcv1.BrokerTotals{{NodeId: 2, Partitions: none, Groups: none}}}
+
+	var out strings.Builder
+	command := &partitionsCmd{Broker: []int32{2}, Output: "table"}
+	require.NoError(t, command.print(&invocation{out: &out}, resp))
+	require.Regexp(t, `^No partition matches.*\n\nBROKER .*\n2 +0 +0 +-\n$`, out.String())
 }

@@ -142,7 +142,8 @@ func (w *jsonWriter) result(m *coordsvcv1.CoordinatorResult) {
 	w.number(`,"apiVersion":`, m.GetApiVersion())
 	w.text(`,"answeredBy":`, m.GetAnsweredBy())
 	if m.GetExplanation() != nil {
-		w.explanation(m.GetExplanation())
+		w.raw(`,"explanation":`)
+		w.message(m.GetExplanation())
 	}
 	if m != nil && m.Warning != nil {
 		w.text(`,"warning":`, m.GetWarning())
@@ -150,11 +151,10 @@ func (w *jsonWriter) result(m *coordsvcv1.CoordinatorResult) {
 	w.raw(`}`)
 }
 
-// explanation encodes m with protojson, which is fast enough, because responses with explanations are rare and short.
-func (w *jsonWriter) explanation(m *coordsvcv1.Explanation) {
+// message encodes m with protojson, which is fast enough for explanations and suggestions, because responses have few.
+func (w *jsonWriter) message(m proto.Message) {
 	text, err := marshalAny(m)
 	w.notUTF8 = w.notUTF8 || err != nil
-	w.raw(`,"explanation":`)
 	w.buf = append(w.buf, text...)
 }
 
@@ -171,7 +171,14 @@ func (w *jsonWriter) lookupError(m *coordsvcv1.LookupError) {
 	w.text(`,"message":`, m.GetMessage())
 	w.raw(`,"retriable":`)
 	w.buf = strconv.AppendBool(w.buf, m.GetRetriable())
-	w.raw(`}`)
+	w.raw(`,"suggestions":[`)
+	for i, suggestion := range m.GetSuggestions() {
+		if i > 0 {
+			w.raw(`,`)
+		}
+		w.message(suggestion)
+	}
+	w.raw(`]}`)
 }
 
 func (w *jsonWriter) raw(text string) { w.buf = append(w.buf, text...) }

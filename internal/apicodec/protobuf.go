@@ -140,7 +140,18 @@ func (w *protoWriter) lookupError(e *coordsvcv1.LookupError) {
 	w.int32(2<<3|varint, e.GetKafkaCode())
 	w.string(3<<3|sized, e.GetMessage())
 	w.varint(4<<3|varint, protowire.EncodeBool(e.GetRetriable()))
+	for _, suggestion := range e.GetSuggestions() {
+		w.message(5<<3|sized, suggestion)
+	}
 	w.end(begin)
+}
+
+// message writes a field with protobuf-go, which is fast enough for a message that a response has only a few of.
+func (w *protoWriter) message(tag byte, m proto.Message) {
+	encoded, err := proto.Marshal(m)
+	w.notUTF8 = w.notUTF8 || err != nil
+	w.buf = append(w.buf, tag)
+	w.buf = protowire.AppendBytes(w.buf, encoded)
 }
 
 // begin starts a nested message, and leaves one byte for its length. After writing the message's fields, pass the returned

@@ -30,7 +30,11 @@ func filled(m protoreflect.Message, choice int) protoreflect.Message {
 		if f.IsList() {
 			list := m.Mutable(f).List()
 			for choice := range 2 {
-				list.Append(protoreflect.ValueOfMessage(filled(list.NewElement().Message(), choice)))
+				if f.Message() == nil {
+					list.Append(anyValue(m, f, choice))
+				} else {
+					list.Append(protoreflect.ValueOfMessage(filled(list.NewElement().Message(), choice)))
+				}
 			}
 			continue
 		}

@@ -114,7 +114,7 @@ func TestFindCoordinatorsReturnsTheSameResponseOverGRPCAndREST(t *testing.T) {
 		require.True(t, proto.Equal(want, &resp))
 		require.True(t, proto.Equal(seenByGRPC.(proto.Message), svc.lastRequest().(proto.Message)))
 		require.NotContains(t, string(got.body), "null")
-		require.Contains(t, string(got.body), `"error":{"reason":"KAFKA_-1","kafkaCode":-1,"message":"","retriable":false}`)
+		require.Contains(t, string(got.body), `"error":{"reason":"KAFKA_-1","kafkaCode":-1,"message":"","retriable":false,"suggestions":[]}`)
 
 		require.True(t, json.Valid(got.body))
 		again, err := apicodec.MarshalJSON(want)

@@ -60,6 +60,18 @@ func Attach(resp proto.Message, candidates []suggest.Suggestion) {
 	})
 }
 
+// AttachToErrors is [Attach] for the keys that have failed. Thousands of keys can fail for one reason, so only the first
+// error for each reason gets suggestions.
+func AttachToErrors(results []*coordsvcv1.CoordinatorResult, candidates []suggest.Suggestion) {
+	seen := map[string]bool{}
+	for _, result := range results {
+		if e := result.GetError(); e != nil && !seen[e.GetReason()] {
+			seen[e.GetReason()] = true
+			e.Suggestions = In(e.GetMessage(), candidates)
+		}
+	}
+}
+
 // Of returns all suggestions in a response.
 func Of(resp proto.Message) (all []*coordsvcv1.Suggestion) {
 	eachHolder(resp.ProtoReflect(), func(_ protoreflect.Message, list []*coordsvcv1.Suggestion) { all = append(all, list...) })

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -23,27 +24,37 @@ type clusterRequest interface {
 }
 
 // suggest adds the suggestions that a call's texts mention to its response, or else returns its error with them.
-func (s *CoordinatorService) suggest(req clusterRequest, resp proto.Message, err error) error {
-	if err == nil && IsLookup(req) { // its results have no field for suggestions
-		return nil
-	}
-
-	candidates := slices.Concat(suggest.Fixed, s.addressMaps(), []suggest.Suggestion{s.longerTimeout(req)})
-	if keys, ok := req.(*coordsvcv1.ListKeysRequest); ok {
-		for _, node := range keys.GetNodeIds() {
-			candidates = append(candidates, suggest.PartitionsOf(node))
-		}
-	}
+// timeout is how long the call could wait for the brokers.
+func (s *CoordinatorService) suggest(req clusterRequest, timeout time.Duration, resp proto.Message, err error) error {
 	if err != nil {
-		return withSuggestions(err, candidates)
+		return withSuggestions(err, s.candidates(req, timeout))
 	}
-	suggestions.Attach(resp, candidates)
+	if found, ok := resp.(*coordsvcv1.FindCoordinatorsResponse); ok && found.GetFailed() > 0 {
+		suggestions.AttachToErrors(found.GetResults(), s.candidates(req, timeout))
+	}
+	if !IsLookup(req) { // a coordinator comes without advice
+		suggestions.Attach(resp, s.candidates(req, timeout))
+	}
 	return nil
 }
 
+// candidates returns all that the texts of a call may suggest, except for the exceptions that a verdict works out.
+func (s *CoordinatorService) candidates(req clusterRequest, timeout time.Duration) []suggest.Suggestion {
+	all := slices.Concat(suggest.Fixed, s.addressMaps(), []suggest.Suggestion{s.longerTimeout(req, timeout)})
+	if keys, ok := req.(*coordsvcv1.ListKeysRequest); ok {
+		for _, node := range keys.GetNodeIds() {
+			all = append(all, suggest.PartitionsOf(node))
+		}
+	}
+	return all
+}
+
 // longerTimeout suggests four times the call's timeout, or as much as the service allows.
-func (s *CoordinatorService) longerTimeout(req clusterRequest) suggest.Suggestion {
+func (s *CoordinatorService) longerTimeout(req clusterRequest, timeout time.Duration) suggest.Suggestion {
 	used := min(cmp.Or(req.GetTimeout().AsDuration(), s.cfg.DefaultTimeout), s.cfg.MaxTimeout)
+	if timeout > used { // the call had no timeout of its own, and could wait until its gRPC deadline
+		used = timeout.Round(time.Second)
+	}
 	longer := min(max(4*used, s.cfg.DefaultTimeout), s.cfg.MaxTimeout)
 
 	suggestion := suggest.Timeout
