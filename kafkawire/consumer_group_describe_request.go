@@ -31,7 +31,5 @@ func (m *ConsumerGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, er
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ConsumerGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ConsumerGroupDescribeRequest", m.APIKey(), v)
-	var d ConsumerGroupDescribeRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -61,7 +61,5 @@ func (m *ConsumerGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, e
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ConsumerGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ConsumerGroupDescribeResponse", m.APIKey(), v)
-	var d ConsumerGroupDescribeResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -50,7 +50,5 @@ func (m *DescribeACLsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeACLsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeACLsRequest", m.APIKey(), v)
-	var d DescribeACLsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -39,7 +39,5 @@ func (m *DescribeACLsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeACLsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeACLsResponse", m.APIKey(), v)
-	var d DescribeACLsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -38,7 +38,5 @@ func (m *DescribeClusterRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeClusterRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeClusterRequest", m.APIKey(), v)
-	var d DescribeClusterRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -74,7 +74,5 @@ func (m *DescribeClusterResponse) Encode(dst []byte, v Version) ([]byte, error) 
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeClusterResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeClusterResponse", m.APIKey(), v)
-	var d DescribeClusterResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -67,7 +67,5 @@ func (m *DescribeConfigsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v. A null list of config names is read as empty.
 func (m *DescribeConfigsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeConfigsRequest", m.APIKey(), v)
-	var d DescribeConfigsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -118,7 +118,5 @@ func (m *DescribeConfigsResponse) Encode(dst []byte, v Version) ([]byte, error) 
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeConfigsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeConfigsResponse", m.APIKey(), v)
-	var d DescribeConfigsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

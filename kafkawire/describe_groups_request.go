@@ -32,7 +32,5 @@ func (m *DescribeGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeGroupsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeGroupsRequest", m.APIKey(), v)
-	var d DescribeGroupsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

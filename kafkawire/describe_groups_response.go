@@ -62,7 +62,5 @@ func (m *DescribeGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeGroupsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeGroupsResponse", m.APIKey(), v)
-	var d DescribeGroupsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

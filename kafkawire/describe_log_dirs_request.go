@@ -27,7 +27,5 @@ func (m *DescribeLogDirsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeLogDirsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeLogDirsRequest", m.APIKey(), v)
-	var d DescribeLogDirsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

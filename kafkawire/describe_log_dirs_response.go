@@ -99,7 +99,5 @@ func (m *DescribeLogDirsResponse) Encode(dst []byte, v Version) ([]byte, error) 
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeLogDirsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeLogDirsResponse", m.APIKey(), v)
-	var d DescribeLogDirsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

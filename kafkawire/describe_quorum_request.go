@@ -41,7 +41,5 @@ func (m *DescribeQuorumRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeQuorumRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeQuorumRequest", m.APIKey(), v)
-	var d DescribeQuorumRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

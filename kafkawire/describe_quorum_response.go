@@ -164,7 +164,5 @@ func (m *DescribeQuorumResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeQuorumResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeQuorumResponse", m.APIKey(), v)
-	var d DescribeQuorumResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

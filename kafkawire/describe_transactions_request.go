@@ -29,7 +29,5 @@ func (m *DescribeTransactionsRequest) Encode(dst []byte, v Version) ([]byte, err
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeTransactionsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeTransactionsRequest", m.APIKey(), v)
-	var d DescribeTransactionsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

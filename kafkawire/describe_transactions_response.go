@@ -79,7 +79,5 @@ func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, er
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeTransactionsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeTransactionsResponse", m.APIKey(), v)
-	var d DescribeTransactionsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -45,7 +45,5 @@ func (m *ListGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ListGroupsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListGroupsRequest", m.APIKey(), v)
-	var d ListGroupsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -79,7 +79,5 @@ func (m *ListGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListGroupsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListGroupsResponse", m.APIKey(), v)
-	var d ListGroupsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

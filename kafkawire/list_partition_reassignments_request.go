@@ -32,7 +32,5 @@ func (m *ListPartitionReassignmentsRequest) Encode(dst []byte, v Version) ([]byt
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ListPartitionReassignmentsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListPartitionReassignmentsRequest", m.APIKey(), v)
-	var d ListPartitionReassignmentsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

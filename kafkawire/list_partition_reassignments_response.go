@@ -72,7 +72,5 @@ func (m *ListPartitionReassignmentsResponse) Encode(dst []byte, v Version) ([]by
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListPartitionReassignmentsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListPartitionReassignmentsResponse", m.APIKey(), v)
-	var d ListPartitionReassignmentsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -28,7 +28,5 @@ func (m *ListTransactionsRequest) Encode(dst []byte, v Version) ([]byte, error) 
 // Decode implements [Request]. It fills m from src, a body in version v. It fails if the request has a filter.
 func (m *ListTransactionsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListTransactionsRequest", m.APIKey(), v)
-	var d ListTransactionsRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -58,7 +58,5 @@ func (m *ListTransactionsResponse) Encode(dst []byte, v Version) ([]byte, error)
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListTransactionsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListTransactionsResponse", m.APIKey(), v)
-	var d ListTransactionsResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -81,7 +81,5 @@ func (m *OffsetFetchRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *OffsetFetchRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "OffsetFetchRequest", m.APIKey(), v)
-	var d OffsetFetchRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

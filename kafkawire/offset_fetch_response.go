@@ -104,7 +104,5 @@ func (m *OffsetFetchResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *OffsetFetchResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "OffsetFetchResponse", m.APIKey(), v)
-	var d OffsetFetchResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

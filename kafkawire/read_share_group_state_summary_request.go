@@ -46,7 +46,5 @@ func (m *ReadShareGroupStateSummaryRequest) Encode(dst []byte, v Version) ([]byt
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ReadShareGroupStateSummaryRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ReadShareGroupStateSummaryRequest", m.APIKey(), v)
-	var d ReadShareGroupStateSummaryRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

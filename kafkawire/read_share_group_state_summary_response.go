@@ -63,7 +63,5 @@ func (m *ReadShareGroupStateSummaryResponse) Encode(dst []byte, v Version) ([]by
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ReadShareGroupStateSummaryResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ReadShareGroupStateSummaryResponse", m.APIKey(), v)
-	var d ReadShareGroupStateSummaryResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -29,7 +29,5 @@ func (m *SaslAuthenticateRequest) Encode(dst []byte, v Version) ([]byte, error) 
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *SaslAuthenticateRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslAuthenticateRequest", m.APIKey(), v)
-	var d SaslAuthenticateRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -43,7 +43,5 @@ func (m *SaslAuthenticateResponse) Encode(dst []byte, v Version) ([]byte, error)
 // caller still gets the error code.
 func (m *SaslAuthenticateResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslAuthenticateResponse", m.APIKey(), v)
-	var d SaslAuthenticateResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

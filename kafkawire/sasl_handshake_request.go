@@ -29,7 +29,5 @@ func (m *SaslHandshakeRequest) Encode(dst []byte, v Version) ([]byte, error) {
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *SaslHandshakeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslHandshakeRequest", m.APIKey(), v)
-	var d SaslHandshakeRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

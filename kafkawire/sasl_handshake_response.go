@@ -32,7 +32,5 @@ func (m *SaslHandshakeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 // rejecting the response would hide its error code from the caller.
 func (m *SaslHandshakeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslHandshakeResponse", m.APIKey(), v)
-	var d SaslHandshakeResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

@@ -31,7 +31,5 @@ func (m *ShareGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ShareGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ShareGroupDescribeRequest", m.APIKey(), v)
-	var d ShareGroupDescribeRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

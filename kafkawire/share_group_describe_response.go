@@ -55,7 +55,5 @@ func (m *ShareGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, erro
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ShareGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ShareGroupDescribeResponse", m.APIKey(), v)
-	var d ShareGroupDescribeResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

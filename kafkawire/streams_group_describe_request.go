@@ -35,7 +35,5 @@ func (m *StreamsGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, err
 // Decode implements [Request]. It fills m from src, a body in version v.
 func (m *StreamsGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "StreamsGroupDescribeRequest", m.APIKey(), v)
-	var d StreamsGroupDescribeRequest
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }

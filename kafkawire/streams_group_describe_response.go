@@ -49,9 +49,7 @@ func (m *StreamsGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, er
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "StreamsGroupDescribeResponse", m.APIKey(), v)
-	var d StreamsGroupDescribeResponse
-	d.fields(&c)
-	return decoded(m, d, c.end())
+	return c.decode(m, func() { m.fields(&c) })
 }
 
 // streamsTopology encodes or decodes the topology of a streams group. A decoder keeps only the topic names, and an
