@@ -58,10 +58,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 	defer cluster.Close()
 	loaded.Kafka.Brokers = cluster.Addrs()
 
-	log, err := inv.serviceLog(loaded.Log)
-	if err != nil {
-		return err
-	}
+	log := inv.serviceLog(loaded.Log)
 	defer log.End()
 
 	open, err := app.Open(loaded, thisBuild().Build, log.Logger)

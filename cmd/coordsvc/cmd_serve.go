@@ -39,24 +39,18 @@ func (c *serveCmd) Run(inv *invocation) error {
 	// If the process that reads the log exits, the next log line raises SIGPIPE, which would kill the service.
 	signal.Ignore(syscall.SIGPIPE)
 
-	log, err := inv.serviceLog(loaded.Log)
-	if err != nil {
-		return err
-	}
+	log := inv.serviceLog(loaded.Log)
 	defer log.End()
 
 	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
 }
 
 // serviceLog returns the log for a command that runs the service, and redirects inv.err to that log.
-func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
-	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
-	if err != nil {
-		return nil, err
-	}
+func (inv *invocation) serviceLog(settings config.Log) *app.ServiceLog {
+	log := app.NewServiceLog(inv.ctx, inv.err, settings)
 
 	// Printing the command's final error could block forever if nothing reads standard error. Send the error through the
 	// log, which drops lines instead of blocking.
 	inv.err = log
-	return log, nil
+	return log
 }
