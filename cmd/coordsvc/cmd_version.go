@@ -15,10 +15,6 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// version can be set with -ldflags "-X main.version=v1.2.3". Normally it is empty, even in release builds, and thisBuild
-// uses the Go module's version instead.
-var version string
-
 // build describes the source of this binary.
 type build struct {
 	app.Build      // Commit is "" if the source was not a Git checkout
@@ -28,9 +24,9 @@ type build struct {
 func thisBuild() build {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return build{Build: app.Build{Version: cmp.Or(version, "(unknown)")}}
+		return build{Build: app.Build{Version: "(unknown)"}}
 	}
-	b := build{Build: app.Build{Version: cmp.Or(version, info.Main.Version, "(devel)")}}
+	b := build{Build: app.Build{Version: cmp.Or(info.Main.Version, "(devel)")}}
 	for _, setting := range info.Settings {
 		switch setting.Key {
 		case "vcs.revision":
