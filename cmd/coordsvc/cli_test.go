@@ -158,25 +158,25 @@ func TestVersionPrintsTheBuildAndTheSupportedKafkaAPIs(t *testing.T) {
 	require.Equal(t, `
 KAFKA API                   KEY  VERSIONS
 Metadata                    3    0-12
+OffsetFetch                 9    2-8
 FindCoordinator             10   0-6
+DescribeGroups              15   0-6
+ListGroups                  16   0-5
 SaslHandshake               17   0-1
 ApiVersions                 18   0-5
-SaslAuthenticate            36   0-2
-ListGroups                  16   0-5
-OffsetFetch                 9    2-8
-ListTransactions            66   0-0
-DescribeTransactions        65   0-0
-DescribeCluster             60   0-2
-DescribeConfigs             32   0-4
 DescribeAcls                29   0-3
-DescribeQuorum              55   0-2
-ListPartitionReassignments  46   0-0
+DescribeConfigs             32   0-4
 DescribeLogDirs             35   0-5
-DescribeGroups              15   0-6
+SaslAuthenticate            36   0-2
+ListPartitionReassignments  46   0-0
+DescribeQuorum              55   0-2
+DescribeCluster             60   0-2
+DescribeTransactions        65   0-0
+ListTransactions            66   0-0
 ConsumerGroupDescribe       69   0-1
 ShareGroupDescribe          77   0-1
-StreamsGroupDescribe        89   0-1
 ReadShareGroupStateSummary  87   1-1
+StreamsGroupDescribe        89   0-1
 `, rest)
 
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "--version"))

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"runtime"
 	"runtime/debug"
 	"text/tabwriter"
@@ -99,27 +100,12 @@ func printVersionJSON(w io.Writer, b build) error {
 	})
 }
 
-func usedAPIs() []kafkawire.APIKey {
-	return []kafkawire.APIKey{
-		kafkawire.APIKeyMetadata,
-		kafkawire.APIKeyFindCoordinator,
-		kafkawire.APIKeySaslHandshake,
-		kafkawire.APIKeyAPIVersions,
-		kafkawire.APIKeySaslAuthenticate,
-		kafkawire.APIKeyListGroups,
-		kafkawire.APIKeyOffsetFetch,
-		kafkawire.APIKeyListTransactions,
-		kafkawire.APIKeyDescribeTransactions,
-		kafkawire.APIKeyDescribeCluster,
-		kafkawire.APIKeyDescribeConfigs,
-		kafkawire.APIKeyDescribeACLs,
-		kafkawire.APIKeyDescribeQuorum,
-		kafkawire.APIKeyListPartitionReassignments,
-		kafkawire.APIKeyDescribeLogDirs,
-		kafkawire.APIKeyDescribeGroups,
-		kafkawire.APIKeyConsumerGroupDescribe,
-		kafkawire.APIKeyShareGroupDescribe,
-		kafkawire.APIKeyStreamsGroupDescribe,
-		kafkawire.APIKeyReadShareGroupStateSummary,
+// usedAPIs returns the Kafka APIs that coordsvc supports, ordered by key.
+func usedAPIs() (keys []kafkawire.APIKey) {
+	for key := range kafkawire.APIKey(math.MaxInt16) {
+		if versions := kafkawire.Supported(key); versions.Min <= versions.Max {
+			keys = append(keys, key)
+		}
 	}
+	return keys
 }
