@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 )
@@ -56,13 +55,11 @@ func jsonSchema(terminal ...*Setting) string {
 		root["properties"].(object)[s.Path] = property
 	}
 
-	if isSection(table, "kafka") {
-		root["properties"].(object)[clustersSection] = object{
-			"description":          "Additional Kafka clusters, by name. Each accepts the same settings as the kafka section, and inherits those that it does not set.",
-			"type":                 []string{"object", "null"},
-			"patternProperties":    object{clusterName.String(): object{"$ref": "#/properties/kafka"}},
-			"additionalProperties": false,
-		}
+	root["properties"].(object)[clustersSection] = object{
+		"description":          "Additional Kafka clusters, by name. Each accepts the same settings as the kafka section, and inherits those that it does not set.",
+		"type":                 []string{"object", "null"},
+		"patternProperties":    object{clusterName.String(): object{"$ref": "#/properties/kafka"}},
+		"additionalProperties": false,
 	}
 
 	text, err := json.MarshalIndent(root, "", "  ")
@@ -119,19 +116,14 @@ func (s *Setting) schema() object {
 	}
 
 	types := []string{"string", "null"} // the usual type comes first
-	parse := func(text string) (any, error) { return text, nil }
 	switch s.Type() {
-	case "boolean":
-		parse = func(text string) (any, error) { return strconv.ParseBool(text) }
 	case "integer":
 		types = []string{"integer", "string", "null"}
-		parse = func(text string) (any, error) { return strconv.Atoi(text) }
-		o.limits(s, parse)
+		o.with(s.rangeSchema())
 		o.with(stringSchema(integerForm))
 	case "number":
 		types = []string{"number", "string", "null"}
-		parse = func(text string) (any, error) { return strconv.ParseFloat(text, 64) }
-		o.limits(s, parse)
+		o.with(s.rangeSchema())
 		o.with(stringSchema(numberForm))
 	case "list":
 		types = []string{"array", "string", "null"}
@@ -149,7 +141,9 @@ func (s *Setting) schema() object {
 	} else {
 		o["type"] = types
 	}
-	o.set("default", s.Default, parse)
+	if s.Default != "" {
+		o["default"] = s.jsonValue(s.Default)
+	}
 	return o
 }
 
@@ -171,17 +165,14 @@ func (l Limit) addAllowedValues(o object, types []string) []string {
 	return types
 }
 
-func (o object) limits(s *Setting, parse func(string) (any, error)) {
-	o.set("minimum", s.Limit.Min, parse)
-	o.set("maximum", s.Limit.Max, parse)
+func (s *Setting) rangeSchema() object {
+	return object{"minimum": s.jsonValue(s.Limit.Min), "maximum": s.jsonValue(s.Limit.Max)}
 }
 
-// set parses text, and stores the result in o[name]. It does nothing if text is empty or can't be parsed.
-func (o object) set(name, text string, parse func(string) (any, error)) {
-	if text == "" {
-		return
+// jsonValue returns a default or a bound for the schema. The table writes booleans and numbers as JSON does.
+func (s *Setting) jsonValue(text string) any {
+	if slices.Contains([]string{"boolean", "integer", "number"}, s.Type()) {
+		return json.RawMessage(text)
 	}
-	if v, err := parse(text); err == nil {
-		o[name] = v
-	}
+	return text
 }
