@@ -39,7 +39,7 @@ func (l *Loaded) checkEmptyAccess(blank []located) (mistakes []error) {
 
 // emptyAt returns the place that names a setting but leaves it without a value, and false if there is none.
 func (l *Loaded) emptyAt(path string, blank []located) (Origin, bool) {
-	s := find(l.table, path)
+	s := find(table, path)
 	if origin := l.origins[path]; origin.Source != SourceDefault {
 		return origin, s.format(&l.Settings) == ""
 	}

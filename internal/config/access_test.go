@@ -17,7 +17,7 @@ const (
 // serviceSources returns the sources of "coordsvc serve". env and flags are separated by spaces.
 func serviceSources(t *testing.T, file, env, flags string) Sources {
 	t.Helper()
-	return Sources{File: writeFile(t, file), Environ: strings.Fields(env), Flags: parseFlags(t, table, strings.Fields(flags)...), Listens: true}
+	return Sources{File: writeFile(t, file), Environ: strings.Fields(env), Flags: parseFlags(t, strings.Fields(flags)...), Listens: true}
 }
 
 func TestEmptyOrMisplacedAccessSettingStopsOnlyAServiceThatItLeavesOpen(t *testing.T) {

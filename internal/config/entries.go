@@ -47,15 +47,15 @@ func (e Entry) Keys() []string {
 	return keys
 }
 
-// Entries returns all settings in the order of l.table, with secrets redacted. The settings of the named clusters come
+// Entries returns all settings in the order of the table, with secrets redacted. The settings of the named clusters come
 // last. Those are included only if they are set or inherited, not if they are left at their defaults.
 func (l *Loaded) Entries() []Entry {
-	entries := make([]Entry, 0, len(l.table))
-	for _, s := range l.table {
+	entries := make([]Entry, 0, len(table))
+	for _, s := range table {
 		entries = append(entries, l.entry(s))
 	}
 	for _, cluster := range l.named {
-		for _, s := range kafkaSettings(l.table) {
+		for _, s := range kafkaSettings(table) {
 			if e := cluster.entry(s); e.Origin.Source != SourceDefault {
 				entries = append(entries, e)
 			}

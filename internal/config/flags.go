@@ -19,10 +19,6 @@ type Flags struct {
 
 // NewFlags returns the flags of the given sections, or all flags if no section is given.
 func NewFlags(sections ...string) *Flags {
-	return newFlags(table, sections)
-}
-
-func newFlags(table []*Setting, sections []string) *Flags {
 	f := &Flags{}
 	var fields []reflect.StructField
 	for _, s := range table {

@@ -20,7 +20,7 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 		return nil
 	}
 	strongest := named[len(named)-1]
-	if find(l.table, jaasFile).assign(&l.Settings, strongest.value) != nil {
+	if find(table, jaasFile).assign(&l.Settings, strongest.value) != nil {
 		return nil // applyValues reports the invalid value
 	}
 	path := l.Kafka.SASL.JAASFile

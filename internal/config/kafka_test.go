@@ -62,7 +62,7 @@ func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 			if args != "" {
 				given = strings.Split(args, " ")
 			}
-			_, err := Load(Sources{Flags: parseFlags(t, table, given...)})
+			_, err := Load(Sources{Flags: parseFlags(t, given...)})
 			if want == "" {
 				require.NoError(t, err)
 				return

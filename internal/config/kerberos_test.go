@@ -74,7 +74,7 @@ func TestKerberosSettingsAreReadFromPropertiesAndJAASFiles(t *testing.T) {
 				args = append(args, "--kafka-sasl-jaas-file="+writeFile(t, tc.jaas))
 			}
 
-			loaded, err := Load(Sources{Flags: parseFlags(t, table, args...), Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1", tc.variable}})
+			loaded, err := Load(Sources{Flags: parseFlags(t, args...), Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1", tc.variable}})
 			if tc.mistake != "" {
 				require.ErrorContains(t, err, tc.mistake)
 				require.NotContains(t, err.Error(), "hunter2")

@@ -48,7 +48,7 @@ func TestFlagsEnvVarsAndYAMLAcceptTheSameSpellingsOfAValue(t *testing.T) {
 
 			group, name := c.path[:len(s.Section())], c.path[len(s.Section())+1:]
 			for source, sources := range map[string]Sources{
-				"flag":        {Flags: parseFlags(t, table, "--"+s.Flag()+"="+value)},
+				"flag":        {Flags: parseFlags(t, "--"+s.Flag()+"="+value)},
 				"environment": {Environ: []string{s.Env() + "=" + value}},
 				"file":        {File: writeFile(t, fmt.Sprintf("%s:\n  %s: %s\n", group, name, quoted))},
 			} {

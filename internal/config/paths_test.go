@@ -58,7 +58,7 @@ func TestRelativePathStartsAtTheSettingsFileOrElseAtTheWorkingDirectory(t *testi
 			"personal file":        {Sources{Personal: true, Environ: []string{"XDG_CONFIG_HOME=" + filepath.Join(root, "production")}}, "production"},
 			"file descriptor":      {Sources{File: fmt.Sprintf("/dev/fd/%d", redirected.Fd())}, "staging"},
 			"path in a variable":   {Sources{File: settings, Environ: []string{s.Env() + "=used"}}, "staging"},
-			"path in the own flag": {Sources{File: settings, Flags: parseFlags(t, table, "--"+s.Flag()+"=used")}, "staging"},
+			"path in the own flag": {Sources{File: settings, Flags: parseFlags(t, "--"+s.Flag()+"=used")}, "staging"},
 		} {
 			loaded, _ := Load(c.Sources) // most of these settings are wrong without others
 			path := loaded.given[s.Path][len(loaded.given[s.Path])-1].value.text

@@ -37,7 +37,7 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 		return l.addJAAS(valuesByPath, &clientfile.File{})
 	}
 	strongest := named[len(named)-1]
-	if find(l.table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
+	if find(table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
 		return nil // applyValues reports the invalid value
 	}
 

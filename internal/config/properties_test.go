@@ -24,7 +24,7 @@ func writeProperties(t *testing.T, protocol, more string) string {
 func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
 	path := writeProperties(t, "SASL_SSL", "ssl.truststore.location=/ca.pem\nclient.id=payments\n")
 	yaml := writeFile(t, "kafka:\n  properties-file: "+path+"\n  client-id: of-the-file\n")
-	loaded, err := Load(Sources{File: yaml, Environ: []string{"COORDSVC_KAFKA_TLS_CA_FILE=/env.pem"}, Flags: parseFlags(t, table, "--kafka-brokers=b:2"), Require: []string{"kafka.brokers"}})
+	loaded, err := Load(Sources{File: yaml, Environ: []string{"COORDSVC_KAFKA_TLS_CA_FILE=/env.pem"}, Flags: parseFlags(t, "--kafka-brokers=b:2"), Require: []string{"kafka.brokers"}})
 	require.NoError(t, err)
 	for setting, want := range map[string]string{
 		"kafka.brokers":            "b:2, flag --kafka-brokers",
@@ -39,7 +39,7 @@ func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
 		require.Equal(t, want, find(table, setting).format(&loaded.Settings)+", "+loaded.Origin(setting).String(), setting)
 	}
 
-	loaded, err = Load(Sources{Flags: parseFlags(t, table, "--command-config", path), Require: []string{"kafka.brokers"}})
+	loaded, err = Load(Sources{Flags: parseFlags(t, "--command-config", path), Require: []string{"kafka.brokers"}})
 	require.NoError(t, err)
 	require.Equal(t, []string{"a:1"}, loaded.Kafka.Brokers)
 }
@@ -62,7 +62,7 @@ func TestCredentialsFromFlagsAreNotMixedWithThoseOfAPropertiesFile(t *testing.T)
 		{args: "--command-config=" + ssl + " --kafka-tls-enabled=false",
 			want: KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: ssl, Kerberos: noKerberos}, cert: " "},
 	} {
-		loaded, err := Load(Sources{Flags: parseFlags(t, table, strings.Split(tc.args, " ")...)})
+		loaded, err := Load(Sources{Flags: parseFlags(t, strings.Split(tc.args, " ")...)})
 		require.NoError(t, err, tc.args)
 		require.Equal(t, tc.want, loaded.Kafka.SASL, tc.args)
 		if tc.cert != "" {
@@ -70,18 +70,18 @@ func TestCredentialsFromFlagsAreNotMixedWithThoseOfAPropertiesFile(t *testing.T)
 		}
 	}
 
-	_, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+plaintext, "--kafka-sasl-username=bob")})
+	_, err := Load(Sources{Flags: parseFlags(t, "--command-config="+plaintext, "--kafka-sasl-username=bob")})
 	require.ErrorContains(t, err, "PLAIN needs kafka.sasl.password or kafka.sasl.password-file", "bob must not inherit alice's password from the file")
 }
 
 func TestLoadRejectsAnInvalidEmptyOrMissingPropertiesFile(t *testing.T) {
 	path := writeProperties(t, "SASL_PLAINTEXT", "sasl.mechanism=NTLM\n")
-	_, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+path), Require: []string{"kafka.brokers"}})
+	_, err := Load(Sources{Flags: parseFlags(t, "--command-config="+path), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "sasl.mechanism (file "+path+":5): NTLM is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI")
 	empty := writeFile(t, "# nothing\n")
-	_, err = Load(Sources{Flags: parseFlags(t, table, "--command-config="+empty), Require: []string{"kafka.brokers"}})
+	_, err = Load(Sources{Flags: parseFlags(t, "--command-config="+empty), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "file "+empty+": has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol")
-	_, err = Load(Sources{Flags: parseFlags(t, table, "--command-config=/nowhere"), Require: []string{"kafka.brokers"}})
+	_, err = Load(Sources{Flags: parseFlags(t, "--command-config=/nowhere"), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.properties-file (flag --kafka-properties-file): cannot read the file: open /nowhere: no such file or directory")
 }
 
@@ -91,7 +91,7 @@ func TestPropertiesFileMayBeAPipe(t *testing.T) {
 	require.NoError(t, err)
 	pipe := pipeWith(t, string(text))
 
-	loaded, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+pipe)})
+	loaded, err := Load(Sources{Flags: parseFlags(t, "--command-config="+pipe)})
 	require.NoError(t, err)
 	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: pipe, Kerberos: noKerberos}, loaded.Kafka.SASL)
 	require.Equal(t, "hunter2", passwordInProperties(t, pipe))
@@ -120,7 +120,7 @@ clusters:
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-sts-region=a":                                     "it has no effect without kafka.sasl.aws.role-arn",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-role-arn=a --kafka-sasl-aws-role-access-key-id=a": "it needs kafka.sasl.aws.role-secret-access-key-file",
 	} {
-		_, err := Load(Sources{Flags: parseFlags(t, table, strings.Fields(args)...)})
+		_, err := Load(Sources{Flags: parseFlags(t, strings.Fields(args)...)})
 		require.ErrorContains(t, err, want)
 	}
 }

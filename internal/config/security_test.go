@@ -34,7 +34,7 @@ func TestLoadRejectsIncompleteServerTLSAndAuthSettings(t *testing.T) {
 		"invalid client-auth value":     {args: []string{"--tls-client-auth=maybe"}, says: []string{`"maybe" is not one of off, require`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Load(Sources{Flags: parseFlags(t, table, c.args...)})
+			_, err := Load(Sources{Flags: parseFlags(t, c.args...)})
 			if len(c.says) == 0 {
 				require.NoError(t, err)
 				return

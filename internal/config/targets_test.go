@@ -151,7 +151,7 @@ func (l *loader) sources(c *combination) Sources {
 		}
 	}
 	if l.flags[line] == nil {
-		l.flags[line] = parseFlags(l.t, table, strings.Fields(line)...)
+		l.flags[line] = parseFlags(l.t, strings.Fields(line)...)
 	}
 	sources.Flags = l.flags[line]
 	return sources
@@ -308,7 +308,7 @@ func TestOnlyAFlagReplacesAPropertiesFileThatCannotBeRead(t *testing.T) {
 	_, err = loaded.Terminal()
 	require.ErrorContains(t, err, file)
 
-	loaded, err = Load(Sources{File: file, Flags: parseFlags(t, table, "--command-config="+other)})
+	loaded, err = Load(Sources{File: file, Flags: parseFlags(t, "--command-config="+other)})
 	require.NoError(t, err)
 	_, err = loaded.Terminal()
 	require.NoError(t, err)

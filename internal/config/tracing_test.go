@@ -34,7 +34,7 @@ func TestTracingEndpointAndSampleRatioAreValidated(t *testing.T) {
 		require.NotContains(t, err.Error(), "hunter2")
 	}
 
-	loaded, err := Load(Sources{Environ: []string{"COORDSVC_TRACING_ENDPOINT=http://otel:4318"}, Flags: parseFlags(t, table, "--tracing-endpoint=", "--tracing-sample-ratio=0.25")})
+	loaded, err := Load(Sources{Environ: []string{"COORDSVC_TRACING_ENDPOINT=http://otel:4318"}, Flags: parseFlags(t, "--tracing-endpoint=", "--tracing-sample-ratio=0.25")})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Tracing.Endpoint, "an empty flag turns tracing off")
 	require.Equal(t, 0.25, loaded.Tracing.SampleRatio)

@@ -16,7 +16,7 @@ func TestURLWithAPasswordIsRejectedWithoutShowingThePassword(t *testing.T) {
 	} {
 		s := find(table, path)
 		for _, value := range []string{"https://me:hunter2@login.example", "https://me:hunter2@login.example:port/", "me:hunter2@login.example", "https://me:hunter2%@login"} {
-			loaded, err := Load(Sources{Flags: parseFlags(t, table, append(slices.Clone(others), "--"+s.Flag()+"="+value)...)})
+			loaded, err := Load(Sources{Flags: parseFlags(t, append(slices.Clone(others), "--"+s.Flag()+"="+value)...)})
 			require.ErrorContains(t, err, path+" (flag --"+s.Flag()+"): the URL contains a user or a password", value)
 			require.NotContains(t, err.Error(), "hunter2", value)
 			require.NotContains(t, err.Error(), "\n", "Load must report only one error")
