@@ -41,7 +41,7 @@ type DescribedTransaction struct {
 	TimeoutMillis int32
 	// Topics lists the topics in the open transaction, except for topics that the client may not describe. While the
 	// transaction is committing or aborting, it lists only the topics that still lack the transaction marker.
-	Topics List[string]
+	Topics []string
 }
 
 // minDescribedTransaction is the smallest wire size of a transaction, in bytes.
@@ -61,12 +61,10 @@ func (m *DescribeTransactionsResponse) fields(c *codec) {
 		c.int64("TransactionStartTimeMs", &t.StartMillis)
 		c.unusedInt64("ProducerId", 0)
 		c.unusedInt16("ProducerEpoch")
-		list := t.Topics.Items()
-		sharedStructs(c, "Topics", minTopic, &list, &names, func(name *string) {
+		sharedStructs(c, "Topics", minTopic, &t.Topics, &names, func(name *string) {
 			c.string("Topic", name)
 			c.unusedInt32s("Partitions")
 		})
-		t.Topics.keep(c, list)
 	})
 }
 

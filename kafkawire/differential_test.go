@@ -98,7 +98,7 @@ func randomMessage(rng *rand.Rand, m message, v Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: g.strings()}
 	case *DescribeTransactionsResponse:
 		return &DescribeTransactionsResponse{ThrottleMillis: g.int32(), Transactions: few(g, func() DescribedTransaction {
-			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string(), g.int64(), g.int32(), ListOf(g.strings())}
+			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string(), g.int64(), g.int32(), g.strings()}
 		})}
 	case *FindCoordinatorRequest:
 		return g.findCoordinatorRequest(v)
@@ -348,16 +348,16 @@ func (g generator) listGroupsResponse(v Version) *ListGroupsResponse {
 func (g generator) offsetFetchRequest(v Version) *OffsetFetchRequest {
 	m := &OffsetFetchRequest{GroupID: g.string(), AllTopics: g.bool(), RequireStable: v >= 7 && g.bool()}
 	if !m.AllTopics {
-		m.Topics = ListOf(few(g, func() OffsetFetchTopic { return OffsetFetchTopic{g.string(), few(g, g.int32)} }))
+		m.Topics = few(g, func() OffsetFetchTopic { return OffsetFetchTopic{g.string(), few(g, g.int32)} })
 	}
 	return m
 }
 
 func (g generator) offsetFetchResponse(v Version) *OffsetFetchResponse {
 	m := &OffsetFetchResponse{ErrorCode: ErrorCode(g.int16())}
-	m.Topics = ListOf(few(g, func() FetchedTopic {
+	m.Topics = few(g, func() FetchedTopic {
 		return FetchedTopic{g.string(), few(g, func() FetchedOffset { return FetchedOffset{g.int32(), ErrorCode(g.int16()), g.int64()} })}
-	}))
+	})
 	if v >= 3 {
 		m.ThrottleMillis = g.int32()
 	}
@@ -504,7 +504,7 @@ func toKmsg(m Request, v Version) kmsgMessage {
 			state := kmsg.NewDescribeTransactionsResponseTransactionState()
 			state.ErrorCode, state.TransactionalID, state.State = int16(t.ErrorCode), t.ID, t.State
 			state.StartTimestamp, state.TimeoutMillis = t.StartMillis, t.TimeoutMillis
-			for _, topic := range t.Topics.Items() {
+			for _, topic := range t.Topics {
 				state.Topics = append(state.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: topic})
 			}
 			k.TransactionStates = append(k.TransactionStates, state)
@@ -558,7 +558,7 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		k.Group, k.Topics = m.GroupID, []kmsg.OffsetFetchRequestTopic{}
 		group := kmsg.NewOffsetFetchRequestGroup()
 		group.Group, group.Topics = m.GroupID, []kmsg.OffsetFetchRequestGroupTopic{}
-		for _, t := range m.Topics.Items() {
+		for _, t := range m.Topics {
 			k.Topics = append(k.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Name, Partitions: t.Partitions})
 			group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Name, Partitions: t.Partitions})
 		}
@@ -573,7 +573,7 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		k.ThrottleMillis, k.ErrorCode = m.ThrottleMillis, int16(m.ErrorCode)
 		group := kmsg.NewOffsetFetchResponseGroup()
 		group.Group, group.ErrorCode = m.GroupID, int16(m.ErrorCode)
-		for _, t := range m.Topics.Items() {
+		for _, t := range m.Topics {
 			old, topic := kmsg.OffsetFetchResponseTopic{Topic: t.Name}, kmsg.OffsetFetchResponseGroupTopic{Topic: t.Name}
 			for _, p := range t.Partitions {
 				row := kmsg.OffsetFetchResponseTopicPartition{Partition: p.Partition, Offset: p.Offset, LeaderEpoch: -1, ErrorCode: int16(p.ErrorCode)}

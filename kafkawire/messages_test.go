@@ -158,7 +158,7 @@ var samples = map[string]func(v Version) Request{
 	},
 	"DescribeTransactionsResponse": func(Version) Request {
 		return &DescribeTransactionsResponse{ThrottleMillis: 25, Transactions: []DescribedTransaction{
-			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000, TimeoutMillis: 60_000, Topics: ListOf([]string{"orders"})},
+			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000, TimeoutMillis: 60_000, Topics: []string{"orders"}},
 			{ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
 		}}
 	},
@@ -222,10 +222,10 @@ var samples = map[string]func(v Version) Request{
 	},
 	"MetadataResponse": func(v Version) Request { return sampleMetadata(v) },
 	"OffsetFetchRequest": func(v Version) Request {
-		return &OffsetFetchRequest{GroupID: "orders", Topics: ListOf([]OffsetFetchTopic{{"sales", []int32{0, 2}}}), RequireStable: v >= 7}
+		return &OffsetFetchRequest{GroupID: "orders", Topics: []OffsetFetchTopic{{"sales", []int32{0, 2}}}, RequireStable: v >= 7}
 	},
 	"OffsetFetchResponse": func(v Version) Request {
-		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator, Topics: ListOf([]FetchedTopic{{"sales", []FetchedOffset{{2, ErrUnstableOffsetCommit, -1}}}})}
+		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator, Topics: []FetchedTopic{{"sales", []FetchedOffset{{2, ErrUnstableOffsetCommit, -1}}}}}
 		if v >= 3 {
 			m.ThrottleMillis = 25
 		}

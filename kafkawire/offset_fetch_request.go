@@ -21,7 +21,7 @@ package kafkawire
 // Source: OffsetFetchRequest.json; KIP-447 (v7), KIP-709 (v8).
 type OffsetFetchRequest struct {
 	GroupID string
-	Topics  List[OffsetFetchTopic]
+	Topics  []OffsetFetchTopic
 	// AllTopics selects every partition that has a committed offset. If it is set, Topics is not sent.
 	AllTopics bool
 	// RequireStable makes the broker return the error UNSTABLE_OFFSET_COMMIT for a partition whose offset an open
@@ -59,17 +59,15 @@ func (m *OffsetFetchRequest) fields(c *codec) {
 func (m *OffsetFetchRequest) groupFields(c *codec) {
 	c.string("GroupId", &m.GroupID)
 	if c.isNull("Topics", minTopic, &m.AllTopics) {
-		for _, t := range m.Topics.Items() {
+		for _, t := range m.Topics {
 			c.omittedString("Name", t.Name)
 		}
 		return
 	}
-	list := m.Topics.Items()
-	structs(c, "Topics", minTopic, &list, func(t *OffsetFetchTopic) {
+	structs(c, "Topics", minTopic, &m.Topics, func(t *OffsetFetchTopic) {
 		c.string("Name", &t.Name)
 		c.int32s("Partitions", &t.Partitions)
 	})
-	m.Topics.keep(c, list)
 }
 
 // Encode implements [Request]. It appends the body in version v to dst.

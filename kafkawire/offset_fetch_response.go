@@ -33,7 +33,7 @@ type OffsetFetchResponse struct {
 	// ErrorCode is NONE if the broker coordinates the group and has loaded it, COORDINATOR_LOAD_IN_PROGRESS while it
 	// loads the group, and NOT_COORDINATOR if another broker coordinates it.
 	ErrorCode ErrorCode
-	Topics    List[FetchedTopic]
+	Topics    []FetchedTopic
 }
 
 // A FetchedTopic is one topic in an [OffsetFetchResponse].
@@ -78,8 +78,7 @@ func (m *OffsetFetchResponse) fields(c *codec) {
 // inside the array Groups from v8 on.
 func (m *OffsetFetchResponse) groupFields(c *codec) {
 	var offsets blocks[FetchedOffset]
-	list := m.Topics.Items()
-	topics(c, &list, func(t *FetchedTopic) {
+	topics(c, &m.Topics, func(t *FetchedTopic) {
 		c.string("Name", &t.Name)
 		sharedStructs(c, "Partitions", minFetchedOffset, &t.Partitions, &offsets, func(p *FetchedOffset) {
 			c.int32("PartitionIndex", &p.Partition)
@@ -91,7 +90,6 @@ func (m *OffsetFetchResponse) groupFields(c *codec) {
 			c.errorCode(&p.ErrorCode)
 		})
 	})
-	m.Topics.keep(c, list)
 	c.errorCode(&m.ErrorCode)
 }
 

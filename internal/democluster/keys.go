@@ -110,19 +110,17 @@ func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) ka
 	if resp.ErrorCode != kafkawire.ErrNone {
 		return resp
 	}
-	topics := req.Topics.Items()
+	topics := req.Topics
 	if req.AllTopics {
 		topics = []kafkawire.OffsetFetchTopic{{Name: demoTopic, Partitions: []int32{0}}}
 	}
-	var rows []kafkawire.FetchedTopic
 	for _, topic := range topics {
 		fetched := kafkawire.FetchedTopic{Name: topic.Name}
 		for _, p := range topic.Partitions {
 			fetched.Partitions = append(fetched.Partitions, kafkawire.FetchedOffset{Partition: p, Offset: -int64(min(p, 1))})
 		}
-		rows = append(rows, fetched)
+		resp.Topics = append(resp.Topics, fetched)
 	}
-	resp.Topics = kafkawire.ListOf(rows)
 	return resp
 }
 
@@ -139,7 +137,7 @@ func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Respo
 			row.State = c.transactions[node][at].State
 			if since, open := c.layout.OpenSince[id]; open {
 				row.StartMillis = since.UnixMilli()
-				row.Topics = kafkawire.ListOf([]string{demoTopic})
+				row.Topics = []string{demoTopic}
 			}
 		}
 		resp.Transactions = append(resp.Transactions, row)

@@ -129,7 +129,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 
 func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Description {
 	d := &Description{Exists: true, State: clientText(t.State), Timeout: time.Duration(t.TimeoutMillis) * time.Millisecond}
-	d.addTopics(t.Topics.Items(), how)
+	d.addTopics(t.Topics, how)
 	// Kafka still reports the start time after a transaction has ended, so check the state too.
 	if open := t.State == "Ongoing" || d.isEnding(); open && t.StartMillis > 0 {
 		d.OpenSince = time.UnixMilli(t.StartMillis)

@@ -93,7 +93,7 @@ func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, sus
 	resps := make([]kafkawire.Response, len(suspects))
 	for n, e := range suspects {
 		topics := h.partitionsToFetch(e)
-		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: requireStable}
+		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: topics, AllTopics: topics == nil, RequireStable: requireStable}
 		resps[n] = new(kafkawire.OffsetFetchResponse)
 	}
 
@@ -113,7 +113,7 @@ func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, sus
 		}
 
 		kept := map[topicPartition]int64{}
-		for _, topic := range resp.Topics.Items() {
+		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
 				id := topicPartition{topic.Name, p.Partition}
 				if offset, ok := blockedOffset(e, id, p); ok {
