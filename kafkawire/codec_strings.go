@@ -34,11 +34,6 @@ func (c *codec) optionalString(field string, p **string) {
 	}
 }
 
-// omittedString handles a string field that the version being encoded doesn't have, such as Rack in Metadata v0. It writes
-// nothing, but still rejects a string that is too long for the protocol. So whether a string is valid doesn't depend on
-// the version.
-func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
-
 func (c *codec) strings(field string, p *[]string) {
 	n := c.length(field, c.r.minString(), len(*p))
 	if c.decoding {

@@ -97,8 +97,6 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 	c.errorCode(&m.ErrorCode)
 	if c.version >= 2 {
 		c.nullableString("ErrorMessage", &m.ErrorMessage)
-	} else {
-		c.omittedString("ErrorMessage", m.ErrorMessage)
 	}
 	c.optionalStruct("Topics", m.Partition != nil, func() {
 		c.unusedString("TopicName", quorumTopic)
@@ -109,9 +107,7 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// Nodes is written only from v2 on, but the encoder's validation pass covers it in every version. That way, a node whose
-	// host name is too long fails to encode, whichever version is used.
-	if c.version >= 2 || c.checking() {
+	if c.version >= 2 {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}
 }
@@ -121,8 +117,6 @@ func (p *QuorumPartition) fields(c *codec) {
 	c.errorCode(&p.ErrorCode)
 	if c.version >= 2 {
 		c.nullableString("ErrorMessage", &p.ErrorMessage)
-	} else {
-		c.omittedString("ErrorMessage", p.ErrorMessage)
 	}
 	c.int32("LeaderId", &p.Leader)
 	c.int32("LeaderEpoch", &p.LeaderEpoch)

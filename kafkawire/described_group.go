@@ -45,8 +45,8 @@ func (s *assignmentCodec) groupArray(c *codec, list *[]DescribedGroup, fields fu
 	// This message can be large, because it holds the members' metadata and assignments. So copy each string separately.
 	c.r.copyEachString = true
 	structs(c, "Groups", minDescribedGroup, list, func(g *DescribedGroup) {
-		if c.checking() {
-			g.check(&c.check)
+		if c.checking() && g.Assignment != nil {
+			g.Assignment.check(&c.check)
 		}
 		s.start(g.Assignment)
 		fields(g)
@@ -74,26 +74,13 @@ func (s *assignmentCodec) memberArray(c *codec, g *DescribedGroup, fields func(*
 	})
 }
 
-// check makes encoding fail if a string of the group is too long. It also checks strings that only the other response
-// types write, so that all four responses that describe groups reject the same input.
-func (g *DescribedGroup) check(c *checker) {
-	c.string("GroupId", g.ID)
-	c.string("GroupState", g.State)
-	c.string("ProtocolType", g.ProtocolType)
-	c.string("AssignorName", g.Assignor)
-	if a := g.Assignment; a != nil {
-		for _, name := range a.InternalTopics {
-			c.string("Name", name)
-		}
-		for _, topic := range a.Topics {
-			c.string("SubscribedTopicNames", topic.Name)
-		}
-		c.string("SubscribedTopicRegex", a.Pattern)
+// check makes encoding fail if a topic name is too long. The codec's first pass would miss some of these names, because
+// they are written as placeholders or inside a nested message.
+func (a *GroupAssignment) check(c *checker) {
+	for _, name := range a.InternalTopics {
+		c.string("Name", name)
 	}
-	for _, m := range g.Members {
-		c.string("MemberId", m.MemberID)
-		c.string("InstanceId", m.InstanceID)
-		c.string("ClientId", m.ClientID)
-		c.string("ClientHost", m.ClientHost)
+	for _, topic := range a.Topics {
+		c.string("SubscribedTopicNames", topic.Name)
 	}
 }

@@ -59,13 +59,9 @@ func (m *ListGroupsResponse) fields(c *codec) {
 		c.string("ProtocolType", &g.ProtocolType)
 		if c.version >= 4 {
 			c.string("GroupState", &g.State)
-		} else {
-			c.omittedString("GroupState", g.State)
 		}
 		if c.version >= 5 {
 			c.string("GroupType", &g.Type)
-		} else {
-			c.omittedString("GroupType", g.Type)
 		}
 	})
 }

@@ -59,9 +59,6 @@ func (m *OffsetFetchRequest) fields(c *codec) {
 func (m *OffsetFetchRequest) groupFields(c *codec) {
 	c.string("GroupId", &m.GroupID)
 	if c.isNull("Topics", minTopic, &m.AllTopics) {
-		for _, t := range m.Topics {
-			c.omittedString("Name", t.Name)
-		}
 		return
 	}
 	structs(c, "Topics", minTopic, &m.Topics, func(t *OffsetFetchTopic) {

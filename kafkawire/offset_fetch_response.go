@@ -69,7 +69,6 @@ func (m *OffsetFetchResponse) fields(c *codec) {
 			m.groupFields(c)
 		})
 	} else {
-		c.omittedString("GroupId", m.GroupID)
 		m.groupFields(c)
 	}
 }
