@@ -60,6 +60,7 @@ type api struct {
 	name     string       // as in the protocol guide
 	versions VersionRange // the versions that this package can encode and decode
 	flexible Version      // the first flexible version (KIP-482)
+	kip219   Version      // the first version in which a broker responds before it throttles; 0 for an API that never did otherwise
 }
 
 // apis lists every API that the package supports, with its versions.
@@ -74,26 +75,26 @@ type api struct {
 // For ReadShareGroupStateSummary, this package supports only v1, which came with Kafka 4.2. We avoid v0, because it can
 // make a Kafka 4.1 broker log errors, up to one per partition.
 var apis = [...]api{
-	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
-	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},
-	{APIKeyFindCoordinator, "FindCoordinator", VersionRange{0, 6}, 3},
-	{APIKeyDescribeGroups, "DescribeGroups", VersionRange{0, 6}, 5},
-	{APIKeyListGroups, "ListGroups", VersionRange{0, 5}, 3},
-	{APIKeySaslHandshake, "SaslHandshake", VersionRange{0, 1}, neverFlexible},
-	{APIKeyAPIVersions, "ApiVersions", VersionRange{0, 5}, 3},
-	{APIKeyDescribeACLs, "DescribeAcls", VersionRange{0, 3}, 2},
-	{APIKeyDescribeConfigs, "DescribeConfigs", VersionRange{0, 4}, 4},
-	{APIKeyDescribeLogDirs, "DescribeLogDirs", VersionRange{0, 5}, 2},
-	{APIKeySaslAuthenticate, "SaslAuthenticate", VersionRange{0, 2}, 2},
-	{APIKeyListPartitionReassignments, "ListPartitionReassignments", VersionRange{0, 0}, 0},
-	{APIKeyDescribeQuorum, "DescribeQuorum", VersionRange{0, 2}, 0},
-	{APIKeyDescribeCluster, "DescribeCluster", VersionRange{0, 2}, 0},
-	{APIKeyDescribeTransactions, "DescribeTransactions", VersionRange{0, 0}, 0},
-	{APIKeyListTransactions, "ListTransactions", VersionRange{0, 0}, 0},
-	{APIKeyConsumerGroupDescribe, "ConsumerGroupDescribe", VersionRange{0, 1}, 0},
-	{APIKeyShareGroupDescribe, "ShareGroupDescribe", VersionRange{0, 1}, 0},
-	{APIKeyReadShareGroupStateSummary, "ReadShareGroupStateSummary", VersionRange{1, 1}, 0},
-	{APIKeyStreamsGroupDescribe, "StreamsGroupDescribe", VersionRange{0, 1}, 0},
+	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9, 6},
+	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6, 4},
+	{APIKeyFindCoordinator, "FindCoordinator", VersionRange{0, 6}, 3, 2},
+	{APIKeyDescribeGroups, "DescribeGroups", VersionRange{0, 6}, 5, 2},
+	{APIKeyListGroups, "ListGroups", VersionRange{0, 5}, 3, 2},
+	{APIKeySaslHandshake, "SaslHandshake", VersionRange{0, 1}, neverFlexible, 0},
+	{APIKeyAPIVersions, "ApiVersions", VersionRange{0, 5}, 3, 2},
+	{APIKeyDescribeACLs, "DescribeAcls", VersionRange{0, 3}, 2, 1},
+	{APIKeyDescribeConfigs, "DescribeConfigs", VersionRange{0, 4}, 4, 2},
+	{APIKeyDescribeLogDirs, "DescribeLogDirs", VersionRange{0, 5}, 2, 1},
+	{APIKeySaslAuthenticate, "SaslAuthenticate", VersionRange{0, 2}, 2, 0},
+	{APIKeyListPartitionReassignments, "ListPartitionReassignments", VersionRange{0, 0}, 0, 0},
+	{APIKeyDescribeQuorum, "DescribeQuorum", VersionRange{0, 2}, 0, 0},
+	{APIKeyDescribeCluster, "DescribeCluster", VersionRange{0, 2}, 0, 0},
+	{APIKeyDescribeTransactions, "DescribeTransactions", VersionRange{0, 0}, 0, 0},
+	{APIKeyListTransactions, "ListTransactions", VersionRange{0, 0}, 0, 0},
+	{APIKeyConsumerGroupDescribe, "ConsumerGroupDescribe", VersionRange{0, 1}, 0, 0},
+	{APIKeyShareGroupDescribe, "ShareGroupDescribe", VersionRange{0, 1}, 0, 0},
+	{APIKeyReadShareGroupStateSummary, "ReadShareGroupStateSummary", VersionRange{1, 1}, 0, 0},
+	{APIKeyStreamsGroupDescribe, "StreamsGroupDescribe", VersionRange{0, 1}, 0, 0},
 }
 
 // api returns the key's row in the table apis, or nil if the package doesn't support the API.

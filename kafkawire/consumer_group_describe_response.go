@@ -10,9 +10,8 @@ package kafkawire
 //
 // Source: ConsumerGroupDescribeResponse.json; KIP-848, KIP-1099 (v1).
 type ConsumerGroupDescribeResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Groups         []DescribedGroup
+	ThrottleTime
+	Groups []DescribedGroup
 }
 
 // APIKey returns [APIKeyConsumerGroupDescribe].

@@ -12,8 +12,7 @@ package kafkawire
 //
 // Source: DescribeAclsResponse.json; KIP-140.
 type DescribeACLsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// ErrorCode is SECURITY_DISABLED if the broker has no authorizer. NONE and
 	// CLUSTER_AUTHORIZATION_FAILED both mean that it has one.
 	ErrorCode    ErrorCode

@@ -22,12 +22,11 @@ package kafkawire
 //
 // Source: DescribeClusterResponse.json; KIP-700, KIP-919 (v1), KIP-1073 (v2).
 type DescribeClusterResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	ErrorCode      ErrorCode
-	ErrorMessage   string // "" stands for null on the wire
-	ClusterID      string
-	Brokers        []ClusterBroker
+	ThrottleTime
+	ErrorCode    ErrorCode
+	ErrorMessage string // "" stands for null on the wire
+	ClusterID    string
+	Brokers      []ClusterBroker
 }
 
 // A ClusterBroker is one broker in a [DescribeClusterResponse].

@@ -26,9 +26,8 @@ package kafkawire
 //
 // Source: DescribeConfigsResponse.json; KIP-133, KIP-226 (v1), KIP-569 (v3).
 type DescribeConfigsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Resources      []DescribedConfigs
+	ThrottleTime
+	Resources []DescribedConfigs
 }
 
 // DescribedConfigs holds the configs of one topic or broker, or the error that the broker returned for it.

@@ -10,9 +10,8 @@ package kafkawire
 //
 // Source: DescribeGroupsResponse.json; KIP-430 (v3), KIP-345 (v4), KIP-1043 (v6).
 type DescribeGroupsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Groups         []DescribedGroup
+	ThrottleTime
+	Groups []DescribedGroup
 }
 
 // APIKey returns [APIKeyDescribeGroups].

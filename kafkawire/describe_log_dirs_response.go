@@ -26,8 +26,7 @@ package kafkawire
 //
 // Source: DescribeLogDirsResponse.json; KIP-113, KIP-784 (v3), KIP-827 (v4), KIP-1066 (v5).
 type DescribeLogDirsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// ErrorCode is [ErrNone] below v3. In those versions, a caller without permission gets
 	// no directories instead of an error.
 	ErrorCode ErrorCode

@@ -22,9 +22,8 @@ package kafkawire
 //
 // Source: DescribeTransactionsResponse.json; KIP-664.
 type DescribeTransactionsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Transactions   []DescribedTransaction
+	ThrottleTime
+	Transactions []DescribedTransaction
 }
 
 // A DescribedTransaction is one transactional id in a [DescribeTransactionsResponse].

@@ -16,8 +16,8 @@ var groupAPIs = []APIKey{APIKeyDescribeGroups, APIKeyConsumerGroupDescribe, APIK
 // describedGroups has the same fields as the response type of each API in groupAPIs, so it can be converted to any of
 // them.
 type describedGroups struct {
-	ThrottleMillis int32
-	Groups         []DescribedGroup
+	ThrottleTime
+	Groups []DescribedGroup
 }
 
 // groupsResponse converts m to a response of the given API, and clears the fields that version v doesn't have. For
@@ -68,7 +68,7 @@ func withoutAssignments(m Request) Request {
 }
 
 func sampleGroups(key APIKey, v Version) Request {
-	return groupsResponse(key, v, describedGroups{25, []DescribedGroup{
+	return groupsResponse(key, v, describedGroups{ThrottleTime{25}, []DescribedGroup{
 		{ID: "orders", State: "Stable", ProtocolType: "consumer", Members: []GroupMember{{"m-1", "pod-0", "app", "/10.0.0.7"}, {}}},
 		{ErrorCode: ErrGroupIDNotFound, ID: "gruppe-ä"},
 	}})
@@ -76,7 +76,7 @@ func sampleGroups(key APIKey, v Version) Request {
 
 func (g generator) groupsResponse(key APIKey, v Version) Request {
 	member := func() GroupMember { return GroupMember{g.string(), g.string(), g.string(), g.string()} }
-	return groupsResponse(key, v, describedGroups{g.int32(), few(g, func() DescribedGroup {
+	return groupsResponse(key, v, describedGroups{ThrottleTime{g.int32()}, few(g, func() DescribedGroup {
 		return DescribedGroup{ErrorCode(g.int16()), g.string(), g.string(), g.string(), few(g, member), nil, g.string()}
 	})})
 }

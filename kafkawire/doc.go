@@ -73,7 +73,8 @@ package kafkawire
 // 1. Add an APIKey<name> constant and a row in the table of api.go
 // 2. Write <name>_request.go and <name>_response.go, each with a [Request] or
 //    [Response] whose doc comment names versions, layout, headers and source.
-//    Give it a method named fields, and Encode and Decode like those of SaslHandshake
+//    Give it a method named fields, and Encode and Decode like those of SaslHandshake.
+//    If the response has a throttle time, embed ThrottleTime
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
 //    line for each message to fuzz_test.go. Then follow steps 3 and 4 of "To add a version of a message"
 //

@@ -32,8 +32,7 @@ const NoNode int32 = -1
 //
 // Source: FindCoordinatorResponse.json; KIP-699 (v4).
 type FindCoordinatorResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// Coordinators has exactly one element below v4. From v4 on, brokers should send one element per key, in the order of
 	// the request. Don't rely on that order, though: match the elements to the request by Key. The decoded strings all
 	// point into one copy of the response, so use strings.Clone on any that you keep for long.

@@ -19,8 +19,7 @@ package kafkawire
 //
 // Source: ListGroupsResponse.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker is loading groups. Groups then lists the groups that
 	// are loaded so far, or is empty.
 	ErrorCode ErrorCode

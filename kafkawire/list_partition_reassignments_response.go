@@ -20,11 +20,10 @@ package kafkawire
 //
 // Source: ListPartitionReassignmentsResponse.json; KIP-455.
 type ListPartitionReassignmentsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	ErrorCode      ErrorCode
-	ErrorMessage   string // "" stands for null on the wire
-	Topics         []ReassignedTopic
+	ThrottleTime
+	ErrorCode    ErrorCode
+	ErrorMessage string // "" stands for null on the wire
+	Topics       []ReassignedTopic
 }
 
 // A ReassignedTopic is a topic with reassignments in progress.

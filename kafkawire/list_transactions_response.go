@@ -19,8 +19,7 @@ package kafkawire
 //
 // Source: ListTransactionsResponse.json; KIP-664.
 type ListTransactionsResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker loads transactions.
 	ErrorCode    ErrorCode
 	Transactions []ListedTransaction

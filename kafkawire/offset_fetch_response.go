@@ -26,8 +26,7 @@ package kafkawire
 //
 // Source: OffsetFetchResponse.json; KIP-709 (v8).
 type OffsetFetchResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
+	ThrottleTime
 	// GroupID is "" below v8.
 	GroupID string
 	// ErrorCode is NONE if the broker coordinates the group and has loaded it, COORDINATOR_LOAD_IN_PROGRESS while it

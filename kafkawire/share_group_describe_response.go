@@ -10,9 +10,8 @@ package kafkawire
 //
 // Source: ShareGroupDescribeResponse.json; KIP-932. Only Kafka 4.0 has v0.
 type ShareGroupDescribeResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Groups         []DescribedGroup
+	ThrottleTime
+	Groups []DescribedGroup
 }
 
 // APIKey returns [APIKeyShareGroupDescribe].

@@ -10,9 +10,8 @@ package kafkawire
 //
 // Source: StreamsGroupDescribeResponse.json; KIP-1071, KIP-1331 and KIP-1357 (v1).
 type StreamsGroupDescribeResponse struct {
-	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
-	ThrottleMillis int32
-	Groups         []DescribedGroup
+	ThrottleTime
+	Groups []DescribedGroup
 }
 
 // APIKey returns [APIKeyStreamsGroupDescribe].

@@ -9,15 +9,14 @@ import (
 )
 
 // In old API versions the broker delays a throttled response itself, and in newer ones the client must wait (KIP-219).
-// The Throttle method must return zero unless the client has to wait. franz-go's kmsg package is the reference for which
+// Throttle must return zero unless the client has to wait. franz-go's kmsg package is the reference for which
 // versions make the client wait.
 func TestClientSideThrottlingAppliesToTheSameAPIVersionsAsInFranzGo(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		ours := m.new()
 		field := reflect.ValueOf(ours).Elem().FieldByName("ThrottleMillis")
-		throttled, ok := ours.(ThrottledResponse)
-		require.Equal(t, field.IsValid(), ok, "a message must have both ThrottleMillis and Throttle, or neither")
-		if !ok {
+		if !field.IsValid() {
+			require.Zero(t, Throttle(ours, v))
 			return
 		}
 		field.SetInt(7)
@@ -27,6 +26,6 @@ func TestClientSideThrottlingAppliesToTheSameAPIVersionsAsInFranzGo(t *testing.T
 		if _, clientWaits := theirs.(kmsg.ThrottleResponse).Throttle(); clientWaits {
 			want = 7
 		}
-		require.Equal(t, want, throttled.Throttle(v))
+		require.Equal(t, want, Throttle(ours, v))
 	})
 }

@@ -138,12 +138,10 @@ func (c *Conn) ThrottledUntil() time.Time { return c.throttledUntil }
 
 // noteThrottle records the throttle time of a response, and reports it to the Observer.
 func (c *Conn) noteThrottle(resp kafkawire.Response, v kafkawire.Version) {
-	if r, ok := resp.(kafkawire.ThrottledResponse); ok {
-		if millis := r.Throttle(v); millis > 0 {
-			d := min(time.Duration(millis)*time.Millisecond, maxThrottle)
-			c.throttledUntil = time.Now().Add(d)
-			c.observer.Throttled(d)
-		}
+	if millis := kafkawire.Throttle(resp, v); millis > 0 {
+		d := min(time.Duration(millis)*time.Millisecond, maxThrottle)
+		c.throttledUntil = time.Now().Add(d)
+		c.observer.Throttled(d)
 	}
 }
 
