@@ -14,11 +14,15 @@ func TestDecodingMetadataTopicByTopicMatchesDecodingItAllAtOnce(t *testing.T) {
 		body, err := sent.Encode(nil, v)
 		require.NoError(t, err)
 		var whole, each MetadataResponse
-		var topics []MetadataTopic
 		require.NoError(t, whole.Decode(body, v))
-		require.NoError(t, each.DecodeEachTopic(body, v, func(topic *MetadataTopic) { topics = append(topics, *topic) }))
-		require.Equal(t, whole.Topics, topics)
+		visited := 0
+		require.NoError(t, each.Scan(body, v, func(topic *MetadataTopic, total int) {
+			require.Equal(t, whole.Topics[visited], *topic)
+			require.Len(t, whole.Topics, total)
+			visited++
+		}))
+		require.Len(t, whole.Topics, visited)
 		require.Equal(t, whole.Brokers, each.Brokers)
-		require.Error(t, each.DecodeEachTopic(body[:len(body)/2], v, func(*MetadataTopic) {}))
+		require.Error(t, each.Scan(body[:len(body)/2], v, func(*MetadataTopic, int) {}))
 	}
 }

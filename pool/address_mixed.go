@@ -230,7 +230,7 @@ type topicsDecoder struct {
 }
 
 func (r *topicsDecoder) Decode(src []byte, v kafkawire.Version) error {
-	return r.DecodeEachTopic(src, v, func(t *kafkawire.MetadataTopic) {
+	return r.Scan(src, v, func(t *kafkawire.MetadataTopic, _ int) {
 		if t.TopicID != ([16]byte{}) {
 			r.profile.topicIDs[t.TopicID] = true
 		}

@@ -95,16 +95,14 @@ type ageProof struct {
 // Decode implements [kafkawire.Response].
 func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 	hasTopics := false
-	err := p.DecodeEachTopic(src, v, func(*kafkawire.MetadataTopic) { hasTopics = true })
-
-	// Unlike DecodeEachTopic, Scan fails if bytes are left over.
-	if err == nil && !hasTopics && p.Scan(src, v, func(*kafkawire.MetadataTopic, int) {}) == nil {
+	err := p.Scan(src, v, func(*kafkawire.MetadataTopic, int) { hasTopics = true })
+	if err == nil && !hasTopics {
 		return nil
 	}
 
 	// We asked for v1 and got something else. If the response parses as v0, the broker is older than Kafka 0.10. Parsing
 	// only the broker list could let a damaged v1 response pass as v0. So also parse the topics, and discard them.
-	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
+	p.isOld = p.Scan(src, 0, func(*kafkawire.MetadataTopic, int) {}) == nil
 	if p.isOld {
 		return nil
 	}
