@@ -104,7 +104,7 @@ func (c *Conn) Session() Session { return c.session }
 func (c *Conn) Accepted() bool {
 	// The pool tests connections with Metadata. A broker that doesn't offer Metadata can't be tested, so
 	// assume that it works.
-	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
+	return c.served || c.session.Mechanism != "" || c.versions.Common(kafkawire.APIKeyMetadata) < 0
 }
 
 // Broken reports whether the connection is no longer usable. The caller should then close it.

@@ -33,12 +33,6 @@ type Versions struct {
 	// APIVersions is the version of the ApiVersions request that the broker responded to. It is -1 if the broker is treated
 	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
-
-	// These fields hold the highest versions of Metadata, SaslHandshake and SaslAuthenticate that both sides support, or -1
-	// for none. If Assumed is true (Kafka before 0.10), all three are 0, whether or not the broker supports SASL.
-	metadata         kafkawire.Version
-	saslHandshake    kafkawire.Version
-	saslAuthenticate kafkawire.Version
 }
 
 // NoVersions is the range of an API that the broker does not offer.
@@ -63,9 +57,6 @@ func newVersions(list *kafkawire.APIVersionsResponse, responseVersion kafkawire.
 	}
 	slices.SortStableFunc(v.APIs, func(a, b kafkawire.APIVersionRange) int { return int(a.Key) - int(b.Key) })
 	v.FindCoordinator = v.Common(kafkawire.APIKeyFindCoordinator)
-	v.metadata = v.Common(kafkawire.APIKeyMetadata)
-	v.saslHandshake = v.Common(kafkawire.APIKeySaslHandshake)
-	v.saslAuthenticate = v.Common(kafkawire.APIKeySaslAuthenticate)
 	v.Release = v.release()
 	v.AppliedOffset = list.FinalizedFeaturesEpoch
 	return v
