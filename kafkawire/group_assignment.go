@@ -24,9 +24,9 @@ type GroupAssignment struct {
 	// Test brokers can set it to make Encode write such a group. The first member then subscribes to
 	// Topics[0], and the other members to Topics[1:].
 	SubscriptionsDiffer bool
-	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
-	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
-	Stray *StrayAssignment
+	// Misassigned reports that a member of a classic group owns partitions of a topic without subscribing to that topic.
+	// Decode checks only the topics in Topics, and Encode ignores Misassigned.
+	Misassigned bool
 	// Owned maps each topic to the partitions that the topic's subscribers own. For example, if two subscribers of "orders"
 	// own partitions 2 and 0, Owned["orders"] is [0, 2]. The lists are sorted, without duplicates. A topic has an entry if
 	// it is in Topics and has a subscriber. Decode fills Owned only for a classic group. Encode ignores Owned: when it
@@ -36,13 +36,6 @@ type GroupAssignment struct {
 	// that the group has more than that.
 	InternalTopics     []string
 	MoreInternalTopics bool
-}
-
-// A StrayAssignment says that a member owns partitions of Topic, but doesn't subscribe to it. Member is an index into
-// the group's Members.
-type StrayAssignment struct {
-	Member int
-	Topic  string
 }
 
 // A MemberAssignment counts the partitions of a member. In a streams group, it counts the active tasks.

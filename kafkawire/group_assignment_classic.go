@@ -45,8 +45,8 @@ func (s *assignmentCodec) classicAssignment(c *codec, field string) {
 	s.consumerMessage(c, &inner, func() {
 		inner.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
 			n := s.topicPartitions(&inner, count)
-			if n >= 0 && !s.subscribed[n] && s.Stray == nil {
-				s.Stray = &StrayAssignment{Member: s.index, Topic: s.Topics[n].Name}
+			if n >= 0 && !s.subscribed[n] {
+				s.Misassigned = true
 			}
 		})
 	})

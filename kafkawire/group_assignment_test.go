@@ -59,14 +59,14 @@ func TestDecodeDetectsClassicGroupMembersThatSubscribeToDifferentTopics(t *testi
 	type members = []kmsg.DescribeGroupsResponseGroupMember
 
 	for name, c := range map[string]struct {
-		members members
-		differ  bool
-		stray   *StrayAssignment
+		members     members
+		differ      bool
+		misassigned bool
 	}{
-		"same topics in another order":         {members{member("a", "a", "b"), member("b", "b", "a", "a")}, false, nil},
-		"different topics, assigned correctly": {members{member("a", "a"), member("b", "b")}, true, nil},
-		"one member has fewer topics":          {members{member("a", "a", "b"), member("a", "a"), member("b", "a", "b")}, true, nil},
-		"the leader assigns its topic to all":  {members{member("a", "a"), member("a", "b"), member("a", "c")}, true, &StrayAssignment{Member: 1, Topic: "a"}},
+		"same topics in another order":         {members{member("a", "a", "b"), member("b", "b", "a", "a")}, false, false},
+		"different topics, assigned correctly": {members{member("a", "a"), member("b", "b")}, true, false},
+		"one member has fewer topics":          {members{member("a", "a", "b"), member("a", "a"), member("b", "a", "b")}, true, false},
+		"the leader assigns its topic to all":  {members{member("a", "a"), member("a", "b"), member("a", "c")}, true, true},
 	} {
 		theirs := kmsg.DescribeGroupsResponse{Groups: []kmsg.DescribeGroupsResponseGroup{
 			{ProtocolType: "consumer", Members: c.members}, {ProtocolType: "consumer", Members: members{member("z", "z")}},
@@ -75,9 +75,9 @@ func TestDecodeDetectsClassicGroupMembersThatSubscribeToDifferentTopics(t *testi
 		var got DescribeGroupsResponse
 		require.NoError(t, got.Decode(theirs.AppendTo(nil), 0), name)
 		require.Equal(t, c.differ, got.Groups[0].Assignment.SubscriptionsDiffer, name)
-		require.Equal(t, c.stray, got.Groups[0].Assignment.Stray, name)
+		require.Equal(t, c.misassigned, got.Groups[0].Assignment.Misassigned, name)
 		require.False(t, got.Groups[1].Assignment.SubscriptionsDiffer, "the group after %q", name)
-		require.Nil(t, got.Groups[1].Assignment.Stray, "the group after %q", name)
+		require.False(t, got.Groups[1].Assignment.Misassigned, "the group after %q", name)
 	}
 }
 

@@ -52,7 +52,7 @@ func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 	const maxTopicName = 249
 
 	a := g.Assignment
-	s := &subscription{isTruncated: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasMisassigned: a.Stray != nil}
+	s := &subscription{isTruncated: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasMisassigned: a.Misassigned}
 	s.hasStatic = slices.ContainsFunc(g.Members, func(m kafkawire.GroupMember) bool { return m.InstanceID != "" })
 
 	s.topics = slices.Clone(a.InternalTopics)
