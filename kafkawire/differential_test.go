@@ -321,9 +321,6 @@ func (g generator) listGroupsRequest(v Version) *ListGroupsRequest {
 	if v >= 4 {
 		m.States = g.strings()
 	}
-	if v >= 5 {
-		m.Types = g.strings()
-	}
 	return m
 }
 
@@ -521,7 +518,7 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		return findCoordinatorResponseToKmsg(m, v)
 	case *ListGroupsRequest:
 		k := kmsg.NewPtrListGroupsRequest()
-		k.StatesFilter, k.TypesFilter = m.States, m.Types
+		k.StatesFilter = m.States
 		return k
 	case *ListGroupsResponse:
 		k := kmsg.NewPtrListGroupsResponse()

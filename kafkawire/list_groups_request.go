@@ -5,17 +5,16 @@ import "fmt"
 // A ListGroupsRequest (API key 16, v0 to v5) lists the groups that the broker coordinates.
 //
 //	StatesFilter   []string  v4 and later
-//	TypesFilter    []string  v5 and later
+//	TypesFilter    []string  v5 and later; encoded as an empty array, skipped when decoding
 //	tagged fields            v3 and later
 //
 // The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later.
 //
 // Source: ListGroupsRequest.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsRequest struct {
-	// States and Types filter the groups by state, such as "Stable", and by type, such as "share". An empty filter selects
-	// all groups. Spell a state exactly as Kafka does, because older brokers don't ignore the letter case.
+	// States filters the groups by state, such as "Stable". An empty filter selects all groups. Spell a state exactly as
+	// Kafka does, because older brokers don't ignore the letter case.
 	States []string
-	Types  []string
 }
 
 // APIKey returns [APIKeyListGroups].
@@ -25,14 +24,11 @@ func (m *ListGroupsRequest) fields(c *codec) {
 	if c.version < 4 && len(m.States) > 0 {
 		c.refuse("StatesFilter", fmt.Errorf("%w: below v4 a broker lists groups of all states", ErrNotExpressible))
 	}
-	if c.version < 5 && len(m.Types) > 0 {
-		c.refuse("TypesFilter", fmt.Errorf("%w: below v5 a broker lists groups of all types", ErrNotExpressible))
-	}
 	if c.version >= 4 {
 		c.strings("StatesFilter", &m.States)
 	}
 	if c.version >= 5 {
-		c.strings("TypesFilter", &m.Types)
+		c.unusedStrings("TypesFilter")
 	}
 }
 

@@ -189,9 +189,6 @@ var samples = map[string]func(v Version) Request{
 		if v >= 4 {
 			m.States = []string{"Stable", "Empty"}
 		}
-		if v >= 5 {
-			m.Types = []string{"share"}
-		}
 		return m
 	},
 	"ListGroupsResponse": func(v Version) Request {
