@@ -20,25 +20,12 @@ func (m *Metrics) Certificates(list func() []Certificate) {
 	if m.byCluster {
 		labels = append(labels, "cluster")
 	}
-	m.registry.MustRegister(certificates{list, desc("certificate_not_after_seconds", "Expiry time of a certificate in use, as a Unix timestamp in seconds.", labels...), m.byCluster})
-}
+	expiry := desc("certificate_not_after_seconds", "Expiry time of a certificate in use, as a Unix timestamp in seconds.", labels...)
 
-type certificates struct {
-	list      func() []Certificate
-	expiry    *prometheus.Desc
-	byCluster bool
-}
-
-// Describe implements prometheus.Collector.
-func (c certificates) Describe(ch chan<- *prometheus.Desc) { ch <- c.expiry }
-
-// Collect implements prometheus.Collector.
-func (c certificates) Collect(ch chan<- prometheus.Metric) {
-	for _, cert := range c.list() {
-		labels := []string{cert.Name}
-		if c.byCluster {
-			labels = append(labels, cert.Cluster)
+	m.registry.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		for _, cert := range list() {
+			values := []string{cert.Name, cert.Cluster}
+			scrape(ch).gauge(expiry, int(cert.NotAfter.Unix()), values[:len(labels)]...)
 		}
-		scrape(ch).gauge(c.expiry, int(cert.NotAfter.Unix()), labels...)
-	}
+	}))
 }
