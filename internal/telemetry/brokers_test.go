@@ -19,20 +19,28 @@ import (
 
 var goVersion = runtime.Version()
 
+// orEmpty returns the sources with an empty source in place of each missing one.
+func orEmpty(s telemetry.Sources) telemetry.Sources {
+	fillIn(&s.Pool)
+	fillIn(&s.Brokers)
+	fillIn(&s.Finder)
+	fillIn(&s.KeyPartitions)
+	fillIn(&s.Health)
+	fillIn(&s.Problems)
+	return s
+}
+
+func fillIn[T any](source *func() T) {
+	if *source == nil {
+		*source = func() (empty T) { return empty }
+	}
+}
+
 // metricsPage returns the text of /metrics for one cluster with the given data sources and certificates.
 func metricsPage(t *testing.T, sources telemetry.Sources, certificates ...telemetry.Certificate) string {
 	t.Helper()
 	m := telemetry.NewMetrics(telemetry.Build{}, false)
-	if sources.Pool == nil {
-		sources.Pool = func() pool.Stats { return pool.Stats{} }
-	}
-	if sources.Brokers == nil {
-		sources.Brokers = func() []pool.BrokerStatus { return nil }
-	}
-	if sources.Finder == nil {
-		sources.Finder = func() service.FinderStats { return service.FinderStats{} }
-	}
-	m.Cluster("").Collect(sources)
+	m.Cluster("").Collect(orEmpty(sources))
 	m.Certificates(func() []telemetry.Certificate { return certificates })
 	m.Ready(func() bool { return true })
 	w := httptest.NewRecorder()
@@ -70,11 +78,7 @@ func TestNumberOfPerBrokerSeriesIsBounded(t *testing.T) {
 func TestMetricsOfARemovedBrokerAreNoLongerExported(t *testing.T) {
 	all := brokersOf(1, 2)
 	m := telemetry.NewMetrics(telemetry.Build{}, false)
-	m.Cluster("").Collect(telemetry.Sources{
-		Pool:    func() pool.Stats { return pool.Stats{} },
-		Brokers: func() []pool.BrokerStatus { return all },
-		Finder:  func() service.FinderStats { return service.FinderStats{} },
-	})
+	m.Cluster("").Collect(orEmpty(telemetry.Sources{Brokers: func() []pool.BrokerStatus { return all }}))
 	scrape := func() string {
 		w := httptest.NewRecorder()
 		m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
@@ -98,11 +102,10 @@ func TestMetricsAreLabeledWithTheClusterName(t *testing.T) {
 	for _, name := range []string{"", "prod-eu", "staging"} {
 		cluster := m.Cluster(name)
 		cluster.Answered(kafkawire.KeyTypeGroup, make([]service.Result, len(name)))
-		cluster.Collect(telemetry.Sources{
+		cluster.Collect(orEmpty(telemetry.Sources{
 			Pool:    func() pool.Stats { return pool.Stats{Idle: len(name)} },
 			Brokers: func() []pool.BrokerStatus { return brokersOf(1) },
-			Finder:  func() service.FinderStats { return service.FinderStats{} },
-		})
+		}))
 	}
 	m.Certificates(func() []telemetry.Certificate {
 		return []telemetry.Certificate{{Name: "server", NotAfter: time.Unix(1, 0)}, {Name: "kafka", Cluster: "staging", NotAfter: time.Unix(2, 0)}}
