@@ -123,15 +123,6 @@ func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 	}
 }
 
-func TestKeytabReturnsTheSameKeyAfterItsKVNOIsOverridden(t *testing.T) {
-	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
-	require.NoError(t, err)
-	name := types.PrincipalName{NameString: []string{"app"}}
-	key, _, err := k.withVersion(7).table.GetEncryptionKey(name, "A.TEST", 7, 17)
-	require.NoError(t, err)
-	require.Equal(t, someKey, string(key.KeyValue))
-}
-
 func TestKerberosLoginFailsIfTheBrokerTokenIsNotSignedWithTheSessionKey(t *testing.T) {
 	offer := func(key string, layers byte) []byte {
 		wrapped := gssapi.WrapToken{Flags: 1, EC: 12, Payload: []byte{layers, 1, 0, 0}}

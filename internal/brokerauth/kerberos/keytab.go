@@ -130,16 +130,6 @@ func chooseOwner(owners []principal, wanted principal) (principal, error) {
 	}
 }
 
-// withVersion returns a copy of the keys that is labeled with another key version.
-func (k *keys) withVersion(version uint32) *keys {
-	other := &keys{owner: k.owner, version: version, table: keytab.New()}
-	for _, e := range k.table.Entries {
-		e.KVNO = version
-		other.table.Entries = append(other.table.Entries, e)
-	}
-	return other
-}
-
 // firstOf goes through the encryption types in keyTypes in order, and returns the first matching key.
 func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
 	for _, keyType := range keyTypes {

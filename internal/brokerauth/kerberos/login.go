@@ -38,10 +38,10 @@ func (l *kdcList) logIn(k *keys) (*ticket, error) {
 	if _, err := k.keyForKDC([]int32{reply.EncPart.EType}); err != nil {
 		return nil, err
 	}
-	// Relabel our keys with the key version in the KDC's reply, because keytabs made with ktutil often have the right
-	// key under a wrong version number.
-	table := k.withVersion(uint32(reply.EncPart.KVNO)).table
-	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(table)
+	// Relabel the KDC's reply with our key version, because keytabs made with ktutil often have the right key under a
+	// wrong version number.
+	reply.EncPart.KVNO = int(k.version)
+	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(k.table)
 	if _, err := reply.DecryptEncPart(owner); err != nil {
 		return nil, l.failure(wrongKey)
 	}
