@@ -116,13 +116,6 @@ func (k APIKey) String() string {
 	return fmt.Sprintf("API %d", int16(k))
 }
 
-// speaks reports whether the package encodes and decodes version v of the API's
-// messages.
-func (k APIKey) speaks(v Version) bool {
-	a := k.api()
-	return a != nil && a.versions.Contains(v)
-}
-
 // flexible reports whether version v of the API's messages has compact lengths
 // and tagged fields.
 func (k APIKey) flexible(v Version) bool {

@@ -15,7 +15,7 @@ type checker struct {
 // requireSupported records an error if the package doesn't support c.version of the API. Call it before checking any
 // field.
 func (c *checker) requireSupported(key APIKey) {
-	if !key.speaks(c.version) {
+	if !Supported(key).Contains(c.version) {
 		c.refuse("", fmt.Errorf("%w: %v is written in versions %v", ErrVersion, key, Supported(key)))
 	}
 }
