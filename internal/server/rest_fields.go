@@ -87,16 +87,12 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 		}
 		value = canonical
 	case isDuration(field):
-		d := &durationpb.Duration{}
-		if err := protojson.Unmarshal([]byte(strconv.Quote(value)), d); err != nil {
+		if err := protojson.Unmarshal([]byte(strconv.Quote(value)), new(durationpb.Duration)); err != nil {
 			other, err := spelling.Duration(value)
 			if err != nil {
 				return refuseField("INVALID_ARGUMENT", name, "%s is %q: write a number with a unit, such as 2.5s or 500ms", field.JSONName(), clip(value))
 			}
 			value = other.String()
-		}
-		if d.GetSeconds() > longestSeconds {
-			value = strconv.Itoa(longestSeconds) + "s"
 		}
 	case field.Kind() == protoreflect.BoolKind:
 		if b, ok := spelling.Bool(value); ok {
@@ -107,10 +103,6 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 	f.values[name] = append(f.values[name], value)
 	return nil
 }
-
-// longestSeconds caps a duration that a request gives in seconds. It is about 32 years, so the result fits into a
-// time.Duration, which overflows at 292 years.
-const longestSeconds = 1_000_000_000
 
 // requireKey returns an error if the request type has a field named "key", but neither the path nor the query sets it.
 // Without this check, a request that forgot the parameter would look up the empty string, which is a legal key.

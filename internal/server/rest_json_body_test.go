@@ -26,7 +26,7 @@ func readBody(limits *limiter, text []byte) (*coordsvcv1.FindCoordinatorsRequest
 
 // FuzzJSONBody checks that our parser refuses invalid JSON, apart from a byte order mark before it and any white space after
 // it. It must accept the other request bodies that protojson accepts, and produce the same message. The test skips
-// bodies with an unknown key type or a timeout above longestSeconds.
+// bodies with an unknown key type.
 func FuzzJSONBody(f *testing.F) {
 	for _, text := range []string{
 		`{"keyType":"GROUP","keys":["orders","payments"]}`, `{"keyType":"TRANSACTION","keys":["a"],"timeout":"2.5s"}`,
@@ -50,7 +50,7 @@ func FuzzJSONBody(f *testing.F) {
 			}
 
 			var want coordsvcv1.FindCoordinatorsRequest
-			if protojson.Unmarshal(object, &want) != nil || want.GetTimeout().GetSeconds() > longestSeconds || coordsvcv1.KeyType_name[int32(want.GetKeyType())] == "" {
+			if protojson.Unmarshal(object, &want) != nil || coordsvcv1.KeyType_name[int32(want.GetKeyType())] == "" {
 				continue
 			}
 
