@@ -126,8 +126,6 @@ func exceptionSubject(name string, values []string) string {
 		return "the partition count"
 	case name == "ignoreTopics":
 		return nameSome("topic", values)
-	case len(values) == 0:
-		return "a broker"
 	default:
 		return nameSome("broker", values)
 	}
