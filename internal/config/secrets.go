@@ -9,7 +9,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
-	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
@@ -62,7 +61,7 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 		return ok
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
-	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
+	if _, null := value.(*ast.NullNode); null {
 		// A key without a value may be the end of a password, like xyz in {password: abc,xyz}. So show it only if it both
 		// resembles a known setting and consists of ordinary words.
 		return !known || !redact.IsName(key)

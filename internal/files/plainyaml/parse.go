@@ -191,12 +191,9 @@ func WithoutComment(node ast.Node) ast.Node {
 
 // Pairs returns the keys and values of a mapping. ok is false for any other node.
 func Pairs(node ast.Node) (pairs []*ast.MappingValueNode, ok bool) {
-	switch n := node.(type) {
-	case *ast.MappingNode:
-		return n.Values, true
-	case *ast.MappingValueNode:
-		return []*ast.MappingValueNode{n}, true
-	default:
+	mapping, ok := node.(*ast.MappingNode)
+	if !ok {
 		return nil, false
 	}
+	return mapping.Values, true
 }
