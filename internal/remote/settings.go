@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"net/url"
@@ -149,12 +148,8 @@ const maxFileBytes = 4 << 20
 
 // readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, because a user
 // may have given the secret itself instead of a path.
-func readFile(path string) (content []byte, err error) {
-	file, err := reload.Open(path)
-	if err == nil {
-		defer file.Close()
-		content, err = io.ReadAll(io.LimitReader(file, maxFileBytes+1))
-	}
+func readFile(path string) ([]byte, error) {
+	content, err := reload.ReadUpTo(path, maxFileBytes+1)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, failed.Err
 	}

@@ -36,19 +36,24 @@ var (
 	pipes   []drainedPipe
 )
 
-// Open is like [os.Open], but a pipe has the same content each time that it is opened, and a named pipe without a writer
-// causes an error instead of blocking forever. The content of a pipe is cut off after MaxTotalSize bytes.
-func Open(path string) (io.ReadCloser, error) {
-	info, err := os.Stat(path)
-	if err != nil || !isPipe(path, info) {
-		return os.Open(path)
+// ReadUpTo is like [os.ReadFile], but returns at most n bytes. A pipe has the same content each time that it is read, and a
+// named pipe without a writer causes an error instead of blocking forever. The content of a pipe is cut off after
+// MaxTotalSize bytes. Every error is an *fs.PathError.
+func ReadUpTo(path string, n int) ([]byte, error) {
+	if info, err := os.Stat(path); err == nil && isPipe(path, info) {
+		pipe := drainOnce(path, info)
+		if pipe.err != nil {
+			return nil, &fs.PathError{Op: "read", Path: path, Err: pipe.err}
+		}
+		return bytes.Clone(pipe.content[:min(n, len(pipe.content))]), nil
 	}
 
-	pipe := drainOnce(path, info)
-	if pipe.err != nil {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: pipe.err}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
 	}
-	return io.NopCloser(bytes.NewReader(pipe.content)), nil
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, int64(n)))
 }
 
 // isPipe also accepts a terminal at a path such as /dev/stdin, because what a user pastes there can be read only once too.

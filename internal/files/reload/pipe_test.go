@@ -2,7 +2,6 @@ package reload
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,10 +61,7 @@ func TestPipeKeepsItsContentForReloadsAndForOtherPaths(t *testing.T) {
 	duplicate, err := syscall.Dup(fd)
 	require.NoError(t, err)
 	defer syscall.Close(duplicate)
-	file, err := Open(fmt.Sprintf("/dev/fd/%d", duplicate))
-	require.NoError(t, err)
-	defer file.Close()
-	content, err := io.ReadAll(file)
+	content, err := ReadUpTo(fmt.Sprintf("/dev/fd/%d", duplicate), MaxFileSize)
 	require.NoError(t, err)
 	require.Equal(t, "hunter2", string(content))
 }

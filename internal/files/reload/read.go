@@ -3,7 +3,6 @@ package reload
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"sync"
@@ -28,7 +27,7 @@ var (
 // refuses it, because a reload must not wait for a writer.
 var regularPaths sync.Map
 
-// Read returns the content of a regular file or a pipe (see [Open]) of at most MaxFileSize bytes. Its errors do not
+// Read returns the content of a regular file or a pipe (see [ReadUpTo]) of at most MaxFileSize bytes. Its errors do not
 // contain the path.
 func Read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
@@ -43,12 +42,7 @@ func Read(path string) ([]byte, error) {
 		return nil, errors.New("is not a file")
 	}
 
-	file, err := Open(path)
-	if err != nil {
-		return nil, withoutPath(err)
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, MaxFileSize+1))
+	content, err := ReadUpTo(path, MaxFileSize+1)
 	switch {
 	case err != nil:
 		return nil, withoutPath(err)
