@@ -132,7 +132,6 @@ func withoutSecret(text string) string {
 // mapping reads a YAML mapping. For each entry, it calls fields[name] with the entry's value. Unknown and
 // repeated names are errors.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
-	node = plainyaml.WithoutComment(node)
 	if node == nil {
 		return nil
 	}
@@ -152,7 +151,7 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 			return mistakeAt(pair.Key, "%s is given twice", name)
 		}
 		seen[name] = true
-		if err := read(plainyaml.WithoutComment(pair.Value)); err != nil {
+		if err := read(pair.Value); err != nil {
 			return err
 		}
 	}
@@ -247,7 +246,7 @@ func stringList(name string, addEntry func(string) error) func(ast.Node) error {
 			return mistakeAt(node, "%s must be a list with at least one entry", name)
 		}
 		for _, entry := range list.Values {
-			text, ok := plainyaml.Text(plainyaml.WithoutComment(entry))
+			text, ok := plainyaml.Text(entry)
 			if !ok {
 				return mistakeAt(entry, "an entry of %s must be a plain string, without anchors or tags", name)
 			}

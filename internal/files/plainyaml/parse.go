@@ -179,16 +179,6 @@ func KeyText(key ast.MapKeyNode) (string, bool) {
 	return Text(key)
 }
 
-// WithoutComment returns the node, or nil if the node contains only comments.
-func WithoutComment(node ast.Node) ast.Node {
-	switch node.(type) {
-	case *ast.CommentNode, *ast.CommentGroupNode:
-		return nil
-	default:
-		return node
-	}
-}
-
 // Pairs returns the keys and values of a mapping. ok is false for any other node.
 func Pairs(node ast.Node) (pairs []*ast.MappingValueNode, ok bool) {
 	mapping, ok := node.(*ast.MappingNode)
