@@ -190,7 +190,7 @@ func votersLagging(s *Stop) *Reason {
 // report racks for controllers, and a controller may advertise another host name than a broker on the same machine. If the
 // caller has named a controller too, coordsvc assumes that it has named all that will stop.
 func (s *Stop) unplacedVoters() []int32 {
-	namesController := s.Controllers != nil || s.MayShareHost != nil
+	namesController := s.Controllers != nil || s.MayShareHost != nil // the latter counts in the report on a single broker
 	if s.IgnoreQuorum || namesController || !s.ByRack && !s.ByHost {
 		return nil
 	}
@@ -231,8 +231,17 @@ func hostMayHaveBroker(s *Stop) *Reason {
 		return nil
 	}
 	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
-	advice := joinSteps(blocked.Summary().Action, idsInsteadOfHost)
-	r := &Reason{Message: message, Advice: advice, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	if !slices.ContainsFunc(blocked.Reasons, Reason.IsKnown) { // coordsvc merely could not check that broker
+		r.Verdict = Unknown
+	}
+
+	for _, reason := range blocked.Reasons {
+		r.steps = append(r.steps, reason.stepsAmong(blocked.Reasons)...)
+	}
+	r.steps = append(r.steps, idsInsteadOfHost)
+	r.Advice = joinSteps(r.steps...)
+	r.action = joinSteps(blocked.Summary().Action, idsInsteadOfHost)
 	r.effects = []string{blocked.answer("") + ", because " + blocked.Cause}
 	return r
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 func withIgnoreQuorum(c *cluster) { c.options.IgnoreQuorum = true }
@@ -104,6 +105,10 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 		"both":                         {judge(controller, byHost, dedicated, onlyReplica, lagging), Wait, "HOST_MAY_HAVE_BROKER", false},
 		"a broker is silent":           {judge(controller, byHost, dedicated, broker3IsSilent), Wait, "HOST_MAY_HAVE_BROKER", true},
 	})
+
+	denied := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync))
+	require.Equal(t, Unknown, denied.Verdict, "a config that coordsvc can't read is no fault of Kafka")
+	require.Contains(t, denied.Summary().Headline, "cannot tell")
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.Equal(t, Summary{

@@ -66,7 +66,7 @@ const (
 
 // A Reason is the problem that one rule has found.
 type Reason struct {
-	// Name and Verdict are copied from the rule that found the problem.
+	// Name is copied from the rule that found the problem. So is Verdict, unless the rule's function has set it.
 	Name    string
 	Verdict Verdict
 
@@ -101,10 +101,11 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete fills in the rest of a Reason that the given rule has returned. Name and Verdict come from the rule, and empty
-// fields get their defaults. If r.outageFirst is set, the advice for bringing back failed nodes is prepended to r.Advice.
+// complete fills in the rest of a Reason that the given rule has returned. Name comes from the rule, and empty fields
+// get their defaults. If r.outageFirst is set, the advice for bringing back failed nodes is prepended to r.Advice.
 func (r *Reason) complete(from rule, s *Stop) {
-	r.Name, r.Verdict = from.name, from.verdict
+	r.Name = from.name
+	r.Verdict = cmp.Or(r.Verdict, from.verdict)
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
 	if !r.stopsTooMany() { // if too many nodes would stop, the headline needs no cause: it says "stop ... together"
