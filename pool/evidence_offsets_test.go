@@ -420,6 +420,38 @@ func TestOffsetsCostOneRequestPerRoundAndConnectionAndNoDial(t *testing.T) {
 	})
 }
 
+func TestCallersOffsetCountsAsAReadingOnlyIfItShowsTheFirstGrowth(t *testing.T) {
+	for name, tc := range map[string]struct {
+		offsets offsetFunc
+		grows   bool
+	}{
+		"a healthy broker":    {healthyOffsets, true},
+		"a stale broker":      {onBroker3(func(int64) int64 { return 999 }), false},
+		"no offset at first":  {onBroker3(func(current int64) int64 { return current - 1000 }), false},
+		"a decreasing offset": {onBroker3(func(current int64) int64 { return 2000 - current }), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withKRaft(t, kraftOptions{offsets: tc.offsets}, func(t *testing.T, k *kraftCluster) {
+				lease, err := k.Acquire(t.Context(), Want{Addr: k.stubs[2].Addr()})
+				require.NoError(t, err)
+				defer lease.Release()
+				read := func() progress {
+					time.Sleep(tickWithin)
+					_, err := lease.APIVersions(t.Context())
+					require.NoError(t, err)
+					k.mu.Lock()
+					defer k.mu.Unlock()
+					return lease.conn.progress
+				}
+
+				first := read()
+				require.Equal(t, tc.grows, first.grows())
+				require.Equal(t, first, read(), "callers must not postpone the pool's own reads")
+			})
+		})
+	}
+}
+
 func TestRoundAndRefreshShareTheOnlyConnectionOfABroker(t *testing.T) {
 	withKRaft(t, kraftOptions{roundTrip: 200 * time.Millisecond}, func(t *testing.T, k *kraftCluster) {
 		k.stubs[1].Down()

@@ -58,10 +58,24 @@ func (l *Lease) read() closeReason {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := c.clock.now()
 	if len(b.conns) == 1 && c.keepsWarm(b) { // reads take the place of pings
-		cn.idleSince = now
+		cn.idleSince = c.clock.now()
 	}
+	l.noteOffset(offset)
+	if !cn.isWithheld || cn.doubtedFor() < tickWithin {
+		return keep
+	}
+
+	if cn.progress.isBelow(c.frontier.floor) {
+		c.logRate.Warn(b.log, "closed a connection that leads to a broker with outdated metadata; check the brokers behind this address, and the controllers")
+	}
+	return closedReset
+}
+
+// noteOffset records a reading on the lease's connection, and judges it. The caller holds [Cluster.mu].
+func (l *Lease) noteOffset(offset int64) {
+	c, cn := l.cluster, l.conn
+	now := c.clock.now()
 
 	// A growing offset shows that the broker applies metadata, which ends an omission. If there is no lister that could omit
 	// it again, the pool waits for stronger evidence: growth after a standstill, or for a long time.
@@ -71,15 +85,20 @@ func (l *Lease) read() closeReason {
 		cn.wasOmitted = false
 	}
 	c.frontier.noteNext(cn, offset, now)
-	c.judgeAddress(b, now)
-	if !cn.isWithheld || cn.doubtedFor() < tickWithin {
-		return keep
-	}
+	c.judgeAddress(l.broker, now)
+}
 
-	if cn.progress.isBelow(c.frontier.floor) {
-		c.logRate.Warn(b.log, "closed a connection that leads to a broker with outdated metadata; check the brokers behind this address, and the controllers")
+// noteFirstGrowth uses an offset that a caller has read, if it is the first to show that the offset grows. That clears a
+// new connection, which the pool would otherwise take away for a read between two requests of a command.
+func (l *Lease) noteFirstGrowth(offset int64) {
+	c, p := l.cluster, &l.conn.progress
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	hasGrown := p.offset > 0 && offset > p.offset
+	if hasGrown && !p.grows() {
+		l.noteOffset(offset)
+		c.wake() // the other connections may be behind now
 	}
-	return closedReset
 }
 
 // firstOffset returns the applied offset that the broker reported during the dial, or 0 if it reported none.
