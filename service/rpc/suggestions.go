@@ -32,7 +32,7 @@ func (s *CoordinatorService) suggest(req clusterRequest, timeout time.Duration, 
 	if found, ok := resp.(*coordsvcv1.FindCoordinatorsResponse); ok && found.GetFailed() > 0 {
 		suggestions.AttachToErrors(found.GetResults(), s.candidates(req, timeout))
 	}
-	if !IsLookup(req) { // a coordinator comes without advice
+	if !IsLookup(req) { // a plain lookup has advice only in its errors
 		suggestions.Attach(resp, s.candidates(req, timeout))
 	}
 	return nil
@@ -53,7 +53,7 @@ func (s *CoordinatorService) candidates(req clusterRequest, timeout time.Duratio
 func (s *CoordinatorService) longerTimeout(req clusterRequest, timeout time.Duration) suggest.Suggestion {
 	used := min(cmp.Or(req.GetTimeout().AsDuration(), s.cfg.DefaultTimeout), s.cfg.MaxTimeout)
 	if timeout > used { // the call had no timeout of its own, and could wait until its gRPC deadline
-		used = timeout.Round(time.Second)
+		used = timeout.Truncate(time.Second) + time.Second
 	}
 	longer := min(max(4*used, s.cfg.DefaultTimeout), s.cfg.MaxTimeout)
 
