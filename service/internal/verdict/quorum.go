@@ -190,7 +190,8 @@ func votersLagging(s *Stop) *Reason {
 // report racks for controllers, and a controller may advertise another host name than a broker on the same machine. If the
 // caller has named a controller too, coordsvc assumes that it has named all that will stop.
 func (s *Stop) unplacedVoters() []int32 {
-	namesController := s.Controllers != nil || s.MayShareHost != nil // the latter counts in the report on a single broker
+	// The brokers that may share a controller's host are judged one by one, without that controller in s.Controllers.
+	namesController := s.Controllers != nil || s.MayShareHost != nil
 	if s.IgnoreQuorum || namesController || !s.ByRack && !s.ByHost {
 		return nil
 	}
@@ -232,14 +233,11 @@ func hostMayHaveBroker(s *Stop) *Reason {
 	}
 	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
 	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
-	if !slices.ContainsFunc(blocked.Reasons, Reason.IsKnown) { // coordsvc merely could not check that broker
+	if !blocked.knowsFault() {
 		r.Verdict = Unknown
 	}
 
-	for _, reason := range blocked.Reasons {
-		r.steps = append(r.steps, reason.stepsAmong(blocked.Reasons)...)
-	}
-	r.steps = append(r.steps, idsInsteadOfHost)
+	r.steps = append(slices.Clone(blocked.remedies), idsInsteadOfHost)
 	r.Advice = joinSteps(r.steps...)
 	r.action = joinSteps(blocked.Summary().Action, idsInsteadOfHost)
 	r.effects = []string{blocked.answer("") + ", because " + blocked.Cause}

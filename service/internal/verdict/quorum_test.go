@@ -110,6 +110,11 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	require.Equal(t, Unknown, denied.Verdict, "a config that coordsvc can't read is no fault of Kafka")
 	require.Contains(t, denied.Summary().Headline, "cannot tell")
 
+	deniedAndUnsafe := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), onlyReplica)
+	require.Equal(t, Wait, deniedAndUnsafe.Verdict)
+	require.Contains(t, deniedAndUnsafe.Advice, `topic "a"`)
+	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice, "Check broker 3")
+
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.Equal(t, Summary{
 		Headline: "Do not stop controller 9 yet, because broker 2 may run on this host under another name.",

@@ -149,14 +149,13 @@ func (r *Report) headline(separator, cause string) Summary {
 
 // answer returns the verdict in words, such as "It is safe to stop broker 3", without a cause or a period.
 func (r *Report) answer(cluster string) string {
-	knowsFault := slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if r.whole {
 		subject := "the cluster"
 		if cluster != "" {
 			subject = "cluster " + cluster
 		}
 		switch {
-		case knowsFault:
+		case r.knowsFault():
 			return english.Capitalized(subject) + " is not healthy"
 		case r.Verdict == Safe:
 			return english.Capitalized(subject) + " is healthy"
@@ -178,7 +177,7 @@ func (r *Report) answer(cluster string) string {
 		return "coordsvc cannot tell whether it is safe to stop any broker"
 	case r.Verdict == Safe:
 		return "It is safe to stop " + subject
-	case r.Verdict == Wait, r.Verdict == Unknown && knowsFault:
+	case r.Verdict == Wait, r.Verdict == Unknown && r.knowsFault():
 		return "Do not stop " + subject + " yet"
 	case r.Verdict == Unknown:
 		return "coordsvc cannot tell whether it is safe to stop " + subject

@@ -142,6 +142,7 @@ type Report struct {
 	Warnings         []string
 
 	ignorable partitions.Nodes // the brokers for which the advice offers --ignore-broker
+	remedies  []string         // the steps of Advice, without its conclusion
 }
 
 // Stop says whether the nodes may stop together.
@@ -157,15 +158,25 @@ func (j *Judge) Stop(nodes []int32) *Report {
 
 	s := j.newStop(nodes, false)
 	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
-	// If several can't stop, report one that waiting won't help.
 	for _, node := range j.MayShareHost {
 		r := j.newStop([]int32{node}, false).report(stopRules)
-		if r.Verdict != Safe && (s.blockedOnHost == nil || s.blockedOnHost.WaitingHelps) {
+		if r.Verdict != Safe && (s.blockedOnHost == nil || r.mattersMoreThan(s.blockedOnHost)) {
 			s.blockedOnHost = r
 		}
 	}
 	return s.report(stopRules)
 }
+
+// mattersMoreThan compares two reports that are not Safe. A fault in Kafka matters more than something that coordsvc could
+// not check, and otherwise a problem matters more if waiting won't help.
+func (r *Report) mattersMoreThan(other *Report) bool {
+	if r.knowsFault() != other.knowsFault() {
+		return r.knowsFault()
+	}
+	return other.WaitingHelps && !r.WaitingHelps
+}
+
+func (r *Report) knowsFault() bool { return slices.ContainsFunc(r.Reasons, Reason.IsKnown) }
 
 // Whole checks whether the cluster is healthy, for the is-whole command. The first argument lists the nodes that the user
 // expects to be running, whether named by id or by host. absentHosts lists the named hosts on which coordsvc found no
@@ -250,6 +261,7 @@ func (r *Report) decide() {
 		steps = append(steps, reason.stepsAmong(deciding)...)
 	}
 
+	r.remedies = steps
 	if !r.WaitingHelps {
 		steps = append(steps, conclusion)
 	} else if r.down != nil {
@@ -262,7 +274,7 @@ func (r *Report) decide() {
 // bring, as with a missing ACL. The advice about that fact must not displace the advice about the faults.
 func (r *Report) lastsOnlyUnchecked() bool {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
-	return lasting != nil && !slices.ContainsFunc(lasting, Reason.IsKnown) && slices.ContainsFunc(r.Reasons, Reason.IsKnown)
+	return lasting != nil && !slices.ContainsFunc(lasting, Reason.IsKnown) && r.knowsFault()
 }
 
 // reasonsForMessage picks the reasons to mention in the report's message. A fault in Kafka matters more to
