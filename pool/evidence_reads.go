@@ -88,8 +88,8 @@ func (l *Lease) noteOffset(offset int64) {
 	c.judgeAddress(l.broker, now)
 }
 
-// noteFirstGrowth uses an offset that a caller has read, if it is the first to show that the offset grows. That clears a
-// new connection, which the pool would otherwise take away for a read between two requests of a command.
+// noteFirstGrowth uses an offset that a caller has read, if it is the first to show that the offset grows. Until then,
+// the pool doubts the connection, and would take it away for a read between two requests of the same call.
 func (l *Lease) noteFirstGrowth(offset int64) {
 	c, p := l.cluster, &l.conn.progress
 	c.mu.Lock()
