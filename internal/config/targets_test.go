@@ -228,6 +228,18 @@ func TestCommandWorksIfTheSourcesAgree(t *testing.T) {
 	}
 }
 
+func TestErrorDoesNotOfferAServiceBesideTheFlagForAPropertiesFile(t *testing.T) {
+	l := newLoader(t)
+	refused := 0
+	for _, c := range sample(allCombinations(t)) {
+		if _, _, err := l.choose(&c); err != nil && c.commandConfig.flag != "" {
+			require.NotContains(t, err.Error(), "or --server", &c)
+			refused++
+		}
+	}
+	require.NotZero(t, refused)
+}
+
 func TestFlagDecidesTheTarget(t *testing.T) {
 	l := newLoader(t)
 	all := vary(allCombinations(t), func(c *combination) *mention { return &c.deciding },
