@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
 )
 
@@ -42,7 +43,8 @@ func timeInTurns(c *cluster, contenders []*contender, duration time.Duration) (m
 
 	took := map[*contender]series{}
 	for end := time.Now().Add(duration); time.Now().Before(end); {
-		for _, x := range contenders {
+		for _, n := range rand.Perm(len(contenders)) { // a fixed order would favor whoever follows a similar contender
+			x := contenders[n]
 			for range callsPerTurn {
 				q := c.keyset.question(0, 1, len(took[x]), 1)
 				begin := time.Now()
