@@ -119,12 +119,12 @@ func (p *page) describeOption(name string) string {
 
 // exceptionSubject returns what an exception leaves out of a check, such as "topic scratch".
 func exceptionSubject(name string, values []string) string {
-	switch {
-	case name == "ignoreQuorum":
+	switch name {
+	case "ignoreQuorum":
 		return "the controller quorum"
-	case name == "ignorePartitionCount":
+	case "ignorePartitionCount":
 		return "the partition count"
-	case name == "ignoreTopics":
+	case "ignoreTopics":
 		return nameSome("topic", values)
 	default:
 		return nameSome("broker", values)
