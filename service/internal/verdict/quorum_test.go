@@ -110,9 +110,11 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	require.Equal(t, Unknown, denied.Verdict, "a config that coordsvc can't read is no fault of Kafka")
 	require.Contains(t, denied.Summary().Headline, "cannot tell")
 
-	deniedAndUnsafe := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), onlyReplica)
+	deniedAndUnsafe := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), onlyReplica, lagging)
 	require.Equal(t, Wait, deniedAndUnsafe.Verdict)
 	require.Contains(t, deniedAndUnsafe.Advice, `topic "a"`)
+	deniedAndLagging := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), lagging)
+	require.Contains(t, deniedAndLagging.Advice, "Waiting alone will not be enough.")
 	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice, "Check broker 3")
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)

@@ -160,20 +160,27 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
 	for _, node := range j.MayShareHost {
 		r := j.newStop([]int32{node}, false).report(stopRules)
-		if r.Verdict != Safe && (s.blockedOnHost == nil || r.mattersMoreThan(s.blockedOnHost)) {
+		if r.Verdict != Safe && (s.blockedOnHost == nil || r.weight() > s.blockedOnHost.weight()) {
 			s.blockedOnHost = r
 		}
 	}
 	return s.report(stopRules)
 }
 
-// mattersMoreThan compares two reports that are not Safe. A fault in Kafka matters more than something that coordsvc could
-// not check, and otherwise a problem matters more if waiting won't help.
-func (r *Report) mattersMoreThan(other *Report) bool {
-	if r.knowsFault() != other.knowsFault() {
-		return r.knowsFault()
+// weight ranks the reports that are not Safe, and is highest for the one that the operator must see. A fault in Kafka
+// matters more than something that coordsvc could not check, and either matters more if waiting won't help.
+func (r *Report) weight() int {
+	isLastingFault := func(reason Reason) bool { return reason.isFault && !reason.WaitingHelps }
+	switch {
+	case slices.ContainsFunc(r.Reasons, isLastingFault):
+		return 3
+	case r.knowsFault():
+		return 2
+	case !r.WaitingHelps:
+		return 1
+	default:
+		return 0
 	}
-	return other.WaitingHelps && !r.WaitingHelps
 }
 
 func (r *Report) knowsFault() bool { return slices.ContainsFunc(r.Reasons, Reason.IsKnown) }
@@ -248,7 +255,8 @@ func (r *Report) decide() {
 		deciding = lasting
 	}
 	conclusion := "Waiting will not help."
-	if r.lastsOnlyUnchecked() {
+	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
+	if r.lastsOnlyUnchecked() || waitsForHost {
 		deciding = slices.Concat(r.reasonsForMessage(), lasting)
 		conclusion = "Waiting alone will not be enough."
 	}
