@@ -60,7 +60,7 @@ type api struct {
 	name     string       // as in the protocol guide
 	versions VersionRange // the versions that this package can encode and decode
 	flexible Version      // the first flexible version (KIP-482)
-	kip219   Version      // the first version in which a broker responds before it throttles; 0 if it always has
+	kip219   Version      // the first version in which a broker responds before it throttles; 0 if no version is different
 }
 
 // apis lists every API that the package supports, with its versions.
