@@ -89,13 +89,14 @@ func (l *Lease) noteOffset(offset int64) {
 }
 
 // noteFirstGrowth uses an offset that a caller has read, if it is the first to show that the offset grows. Until then,
-// the pool doubts the connection, and would take it away for a read between two requests of the same call.
+// the pool doubts the connection, and would take it away for a read between two requests of the same call. Only the
+// pool's own read clears an outdated connection, because that may need a broker list too.
 func (l *Lease) noteFirstGrowth(offset int64) {
 	c, p := l.cluster, &l.conn.progress
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasGrown := p.offset > 0 && offset > p.offset
-	if hasGrown && !p.grows() {
+	if hasGrown && !p.grows() && !l.IsOutdated() {
 		l.noteOffset(offset)
 		c.wake() // the other connections may be behind now
 	}
