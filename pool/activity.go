@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,10 @@ type activity struct {
 	throttledUntil    atomicOf[instant]       // when the broker's quota stops throttling us
 	clusterServedAt   *atomicOf[instant]      // like servedAt, but for all brokers of the cluster
 	requests          *requestCounts
+
+	negotiatedOffset atomic.Int64    // the applied offset that the latest dial has read before its login
+	untilNegotiated  context.Context // ends when the first dial has got that far
+	endNegotiation   func()
 
 	// These fields measure how long dials wait for DNS, because that time must not count against the broker.
 	resolving           dns.Watch
@@ -59,6 +64,12 @@ func (a *activity) Responded(ready bool) {
 		a.servedAt.Store(now)
 		a.clusterServedAt.Store(now)
 	}
+}
+
+// Negotiated records the applied offset that a dial has read from ApiVersions.
+func (a *activity) Negotiated(appliedOffset int64) {
+	a.negotiatedOffset.Store(appliedOffset)
+	a.endNegotiation()
 }
 
 // Took updates the average latency with d, the time until the first response of an exchange. A lower value replaces the

@@ -23,6 +23,7 @@ type Cluster struct {
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	standsStill    atomic.Bool                      // the result of StandsStill; written under mu
 	bootstrapCheck atomic.Pointer[task]             // the work of CheckBootstrap, or nil until it begins; written under mu
+	offsetCheck    atomic.Pointer[task]             // the work of CheckOffsets; written before bootstrapCheck
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -85,7 +86,7 @@ func (c *Cluster) wake() {
 
 // discovery is the state of the Metadata refresh. [Cluster.mu] guards it.
 type discovery struct {
-	running          bool
+	running          *task // the refresh in progress, or nil
 	due              instant
 	begun            instant // when the last refresh began
 	appliedAt        instant // when the pool last used a Metadata response

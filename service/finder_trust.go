@@ -28,8 +28,8 @@ func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]
 	return results, err
 }
 
-// findFirst is for the first calls, and for those that begin before the pool has compared the bootstrap addresses. A
-// long-running service does that in the background, but a command may exit right after its first lookup.
+// findFirst is for the first calls, and for those that begin before the pool has compared the brokers. A long-running
+// service does that in the background, but a command may exit right after its first lookup.
 func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Result, error) {
 	began := time.Now()
 	results, err := f.byPartition.find(ctx, p, keys)
@@ -46,6 +46,7 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 		defer cancel()
 	}
 	f.cluster.CheckBootstrap(waiting)
+	f.cluster.CheckOffsets(waiting)
 	return f.repeatDoubted(ctx, p, results, began)
 }
 

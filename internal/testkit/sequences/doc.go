@@ -21,7 +21,8 @@
 //     unready only if the cause is still there. It may know more than a new one, and with discovery it stays with its own
 //     cluster while that responds.
 //   - No first lookup of a new process names an old coordinator if one of its connections has shown that the broker is
-//     behind. A new process starts after each event.
+//     behind. With KRaft and discovery, none does if a healthy broker is advertised and can be reached. A new process
+//     starts after each event.
 //   - While a healthy broker of the only cluster can be reached, no lookup fails for good. A broker whose offset grows is
 //     never called outdated, not even briefly.
 //

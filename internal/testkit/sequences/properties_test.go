@@ -37,6 +37,7 @@ const (
 	inventedResult  violation = "result that no broker gave during the call"
 	oldCoordinator  violation = "old coordinator although a healthy broker can be reached"
 	ignoredEvidence violation = "old coordinator although a connection had shown a higher offset"
+	unheardBroker   violation = "old coordinator in a first lookup although a healthy broker is advertised"
 	needlessWarning violation = "warning without a cause"
 	missedWarning   violation = "no warning of the lost quorum"
 	falseOutdated   violation = "METADATA_OUTDATED although all offsets grow"
@@ -174,6 +175,28 @@ func (r *trial) checkCoordinatorWarning(c call, source *response, result *coords
 	}
 }
 
+// checkHearsAdvertised checks that the first call of a process names no old coordinator if it could have asked a healthy
+// broker. before has the paths to the advertised brokers that were healthy when the process started.
+func (r *trial) checkHearsAdvertised(c call, before []healthyPath) {
+	if r.route.NoDiscovery || r.release != withKRaft {
+		return
+	}
+	for _, result := range c.results {
+		source := c.sourceOf(result)
+		if source == nil || !source.isOld(result.GetKey()) {
+			continue
+		}
+		for _, p := range before {
+			knewBetter := p.machine.cluster == source.link.machine.cluster && p.moves > source.view.moves
+			if knewBetter && r.hasStayedAdvertised(p.path, c.process) {
+				detail := fmt.Sprintf("the result is from %s, but %s was healthy", source.link.addr, p.addr)
+				r.violate(unheardBroker, c, source, detail)
+				return
+			}
+		}
+	}
+}
+
 // checkUsesEvidence checks that a new process names no old coordinator after it was told of the newer metadata.
 func (r *trial) checkUsesEvidence(c call) {
 	for _, result := range c.results {
@@ -196,7 +219,7 @@ func (r *trial) checkUsesEvidence(c call) {
 }
 
 // isEvidence reports whether an offset showed the process in time that the source of a result was behind. Only its very
-// first lookup waits for other connections: for one to each bootstrap address, if there are several. It repeats that
+// first lookup must wait for other connections: for one to each bootstrap address, if there are several. It repeats that
 // lookup only once, because in a busy cluster, each new connection is ahead of the last.
 func (r *trial) isEvidence(told response, c call, source *response) bool {
 	isEarlierLookup := func(other response) bool { return !other.at.After(source.asked) }

@@ -87,6 +87,33 @@ func (w *world) discoveredFrom(known []path) []path {
 	return paths
 }
 
+// A healthyPath leads to a healthy machine at its advertised address.
+type healthyPath struct {
+	path
+	moves int // how often the machine had seen the leaders move
+}
+
+// healthyAdvertised returns the paths to the healthy brokers of all clusters. The caller holds w.mu.
+func (w *world) healthyAdvertised() []healthyPath {
+	var paths []healthyPath
+	for _, m := range filter(w.machines, (*machine).isHealthy) {
+		p := path{addr: w.advertisedAddr(m.cluster, m.node), machine: m}
+		if slices.Contains(w.machinesAt(p.addr), m) {
+			paths = append(paths, healthyPath{path: p, moves: m.view().moves})
+		}
+	}
+	return paths
+}
+
+// hasStayedAdvertised reports whether a process could rely on p: the path still works, none of the process's connections
+// was cut, and each broker that it has heard from lists p's broker. The caller holds w.mu.
+func (w *world) hasStayedAdvertised(p path, of *process) bool {
+	works := p.machine.responds() && slices.Contains(w.machinesAt(p.addr), p.machine)
+	wasCut := slices.ContainsFunc(of.links, func(l *link) bool { return l.isCut })
+	omits := func(told response) bool { return !slices.Contains(told.view.brokers, p.machine.node) }
+	return works && !wasCut && !slices.ContainsFunc(of.offsets, omits)
+}
+
 // advertisedAddr returns the address that coordsvc dials for a broker that it has discovered.
 func (w *world) advertisedAddr(c *cluster, node int32) string {
 	return w.dialedAddr(c.host(node) + ":9092")

@@ -98,6 +98,10 @@ func (r *trial) drawPause() time.Duration {
 // runCommandAfter starts a process that exits after its first lookup.
 func (r *trial) runCommandAfter(delay time.Duration) {
 	time.Sleep(delay)
+	r.mu.Lock()
+	healthy := r.healthyAdvertised()
+	r.mu.Unlock()
+
 	command := startProcess(r.world, "a command", nil)
 	c := command.probe()
 	command.stop()
@@ -105,9 +109,14 @@ func (r *trial) runCommandAfter(delay time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.checkUsesEvidence(c)
+	r.checkHearsAdvertised(c, healthy)
 }
 
 func (r *trial) compareWithNewService() {
+	r.mu.Lock()
+	healthy := r.healthyAdvertised()
+	r.mu.Unlock()
+
 	fresh := startProcess(r.world, "the new service", nil)
 	defer fresh.stop()
 
@@ -120,6 +129,7 @@ func (r *trial) compareWithNewService() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.checkNewService(ofNew)
+	r.checkHearsAdvertised(ofNew[0], healthy)
 	r.checkRunningService(ofRunning, ofNew)
 }
 
