@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,7 @@ type activity struct {
 	connectingAt      atomicOf[instant]       // when the first dial after servedAt began; 0 once a dial has succeeded
 	longestUnanswered atomicOf[time.Duration] // since respondedAt, the longest wait that ended without a response
 	latency           atomicOf[time.Duration] // the average response time, see Took
+	pace              atomicOf[time.Duration] // the average time between pipelined responses, see Took
 	throttledUntil    atomicOf[instant]       // when the broker's quota stops throttling us
 	clusterServedAt   *atomicOf[instant]      // like servedAt, but for all brokers of the cluster
 	requests          *requestCounts
@@ -72,15 +74,15 @@ func (a *activity) Negotiated(appliedOffset int64) {
 	a.endNegotiation()
 }
 
-// Took updates the average latency with d, the time until the first response of an exchange. A lower value replaces the
-// average at once. A higher value raises it only slowly, because the request may just have been large.
-func (a *activity) Took(d time.Duration) {
-	average := a.latency.Load()
-	if average == 0 || d < average {
-		a.latency.Store(d)
-	} else {
-		a.latency.Store(average + (d-average)/8)
+// Took records the wait for a response, in the latency if it is the first of its exchange, and otherwise in the pace. A lower
+// value replaces the average at once. A higher value raises it only slowly, because the request may just have been large.
+func (a *activity) Took(index int, d time.Duration) {
+	estimate := &a.pace
+	if index == 0 {
+		estimate = &a.latency
 	}
+	average := cmp.Or(estimate.Load(), d)
+	estimate.Store(min(d, average+(d-average)/8))
 }
 
 // Throttled notes that the broker throttles us for the duration d, because of a client quota. [activity.silentFor] doesn't

@@ -9,21 +9,20 @@ import (
 // The bootstrap addresses may all lead to one stale broker, and a command may exit before the pool has connected to any
 // other. So the first lookups wait for the offsets of the advertised brokers, which are evidence and never a requirement.
 
-// CheckOffsets waits until the advertised brokers have shown whether they have newer metadata than the connected ones. It
-// runs once with [Cluster.CheckBootstrap], and waits as long for a silent address. See [Cluster.DoubtedSince] for the result.
-func (c *Cluster) CheckOffsets(ctx context.Context) { c.offsetCheck.Load().wait(ctx) }
-
-// checkOffsets does the work of [Cluster.CheckOffsets]. A broker reports its offset before the login, so the check waits
-// for a login only if that offset is ahead. It then has to, because the address may lead to another cluster.
-func (c *Cluster) checkOffsets(k *task) {
+// CheckOffsets waits until the advertised brokers have shown whether they have newer metadata than the connected ones, see
+// [Cluster.DoubtedSince]. Call it after [Cluster.CheckBootstrap]. It returns at once if the brokers report no offsets.
+func (c *Cluster) CheckOffsets(ctx context.Context) {
 	c.mu.Lock()
-	known := c.frontier.highest
-	refresh := c.discovery.running
+	hasOffsets := c.frontier.highest > 0
 	c.mu.Unlock()
-	if known == 0 {
-		return
+	if hasOffsets {
+		c.advertisedCheck.Load().wait(ctx)
 	}
+}
 
+// checkAdvertised waits until the first dials to the advertised addresses have read an offset, or failed. It waits for a
+// login only if that offset is ahead of the known one. It then has to, because the address may lead to another cluster.
+func (c *Cluster) checkAdvertised(k, refresh *task, known int64) {
 	discovering, cancel := context.WithTimeout(c.base, checkTimeout+c.DialTime())
 	defer cancel()
 	refresh.wait(discovering)
@@ -33,7 +32,7 @@ func (c *Cluster) checkOffsets(k *task) {
 	c.checkEachBroker(k, others[:min(len(others), maxBackgroundDials)], func(b *broker) {
 		c.checkCluster(b.activity.untilNegotiated, b)
 		switch reported := b.activity.negotiatedOffset.Load(); {
-		case reported <= known:
+		case known == 0 || reported <= known:
 		case !hasReread.Swap(true) && c.keepsUpWith(reported): // the known offset was only read earlier
 			k.end()
 		default:

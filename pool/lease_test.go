@@ -5,35 +5,31 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestBrokerCountsAsSlowOnlyIfAnotherBrokerIsMuchFaster(t *testing.T) {
-	const ownLatency = 30 * time.Millisecond
+func TestPaceTellsASlowBrokerFromADistantOne(t *testing.T) {
+	const roundTrip = 20 * time.Millisecond
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
+		lease := acquire(t, newCluster(t, network, []string{stub.Addr()}))
+		defer lease.Release()
 
-	for name, c := range map[string]struct {
-		otherLatency time.Duration
-		change       func(other *broker)
-		want         bool
-	}{
-		"the other broker is much faster":    {20 * time.Millisecond, func(*broker) {}, true},
-		"the other broker is a bit faster":   {26 * time.Millisecond, func(*broker) {}, false},
-		"the faster broker is not connected": {20 * time.Millisecond, func(other *broker) { other.idle = 0 }, false},
-		"the faster broker has timed out":    {20 * time.Millisecond, func(other *broker) { other.health.requestFailed(1) }, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			cluster, err := NewCluster(Config{Bootstrap: []string{"broker-1:9092", "broker-2:9092"}}) // never dials
+		// The responses of a broker that needs no time per request arrive together.
+		for _, perRequest := range []time.Duration{0, 100 * time.Millisecond, time.Millisecond} {
+			stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.Distant(roundTrip, kafkatest.After(perRequest, kafkatest.Default)))
+			var requests []kafkawire.Request
+			var responses []kafkawire.Response
+			for range 10 {
+				requests = append(requests, &kafkawire.FindCoordinatorRequest{Keys: []string{"orders"}})
+				responses = append(responses, new(kafkawire.FindCoordinatorResponse))
+			}
+			_, err := lease.Exchange(t.Context(), requests, responses, lease.FindCoordinatorVersion(), len(requests))
 			require.NoError(t, err)
-
-			own := cluster.brokers[0]
-			own.activity.Took(ownLatency)
-
-			other := cluster.brokers[1]
-			other.activity.Took(c.otherLatency)
-			other.idle = 1
-			c.change(other)
-
-			lease := &Lease{cluster: cluster, broker: own}
-			require.Equal(t, c.want, lease.IsSlower())
-		})
-	}
+			require.Equal(t, perRequest, lease.Pace())
+			require.GreaterOrEqual(t, lease.Latency(), roundTrip)
+		}
+	})
 }

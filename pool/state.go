@@ -14,22 +14,22 @@ import (
 // Cluster knows the brokers of one Kafka cluster and keeps connections to them. It is safe for concurrent
 // use.
 type Cluster struct {
-	cfg            Config
-	clock          clock
-	respondedAt    atomicOf[instant] // when any broker last responded on a ready connection; 0: never
-	count          counters
-	logRate        lograte.Limiter
-	id             identity
-	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
-	standsStill    atomic.Bool                      // the result of StandsStill; written under mu
-	bootstrapCheck atomic.Pointer[task]             // the work of CheckBootstrap, or nil until it begins; written under mu
-	offsetCheck    atomic.Pointer[task]             // the work of CheckOffsets; written before bootstrapCheck
-	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
-	noIDsUntil     atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
-	idsPausedUntil atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
-	noProbesUntil  atomicOf[instant]                // ACLs denied the requests of askByGroups; don't retry until then
-	idsDenied      atomic.Bool                      // the result of IDsDenied
-	dialTook       atomicOf[time.Duration]          // the duration of the last successful dial
+	cfg             Config
+	clock           clock
+	respondedAt     atomicOf[instant] // when any broker last responded on a ready connection; 0: never
+	count           counters
+	logRate         lograte.Limiter
+	id              identity
+	problems        atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
+	standsStill     atomic.Bool                      // the result of StandsStill; written under mu
+	bootstrapCheck  atomic.Pointer[task]             // the work of CheckBootstrap, or nil until it begins; written under mu
+	advertisedCheck atomic.Pointer[task]             // the work of checkAdvertised; written before bootstrapCheck
+	lastList        atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
+	noIDsUntil      atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
+	idsPausedUntil  atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
+	noProbesUntil   atomicOf[instant]                // ACLs denied the requests of askByGroups; don't retry until then
+	idsDenied       atomic.Bool                      // the result of IDsDenied
+	dialTook        atomicOf[time.Duration]          // the duration of the last successful dial
 
 	connections *kafkaconn.Config // the settings for new connections
 	zooKeeper   *lane             // the lane for requests that need ZooKeeper, shared by all brokers

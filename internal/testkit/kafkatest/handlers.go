@@ -47,6 +47,15 @@ func After(d time.Duration, h Handler) Handler {
 	}
 }
 
+// Distant runs next one round trip after the request has arrived. Unlike with [After], pipelined requests share the delay.
+func Distant(roundTrip time.Duration, next Handler) Handler {
+	return func(r *Request) {
+		if r.Conn.Sleep(roundTrip - time.Since(r.Arrived)) {
+			next(r)
+		}
+	}
+}
+
 // InPieces splits the response from h into writes of n bytes.
 func InPieces(n int, h Handler) Handler {
 	return func(r *Request) {
