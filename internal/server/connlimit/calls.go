@@ -22,6 +22,7 @@ type connection struct {
 	host     string
 	accepted time.Time
 	paused   atomic.Int64 // see [Paused]
+	credit   atomic.Int64 // positive if most of its recent calls were served; see [AddCredit]
 
 	// owner.mu guards the remaining fields.
 	calls  int  // the calls in progress, and the responses that may still be on their way

@@ -18,7 +18,8 @@ import (
 // goroutine for each call that it reads. Clients that retry at once would start calls faster than we refuse them, and
 // thousands would wait in memory, where no limit counts them. HTTP/1 needs no pacing, because it carries one call at a time.
 //
-// Before a connection reads more, it lets the calls run that are waiting for a CPU, and waits if too many are being refused.
+// While the server is busy, a connection lets other calls run before it reads more, and waits if too many are being refused.
+// That would starve a proxy's connection, so a connection with credit ([AddCredit]) is paced only from the limit on calls.
 type Pacer struct {
 	// MaxCalls is the limit on calls in flight. The Pacer lets more calls than that begin, so that the callers of a storm
 	// are refused, and learn of the overload. It must not change while the server runs.
@@ -30,8 +31,10 @@ type Pacer struct {
 }
 
 const (
-	// maxRunnable is how many goroutines may be waiting for a CPU before the server counts as busy.
+	// maxRunnable is how many goroutines may be waiting for a CPU before a connection without credit is paced.
 	maxRunnable = 200
+	// maxCredit limits a connection's credit and its debt, so that only its recent calls count.
+	maxCredit = 32
 	// stormReadBytes limits a read while the server is busy, because a compressed request takes only a few bytes.
 	stormReadBytes = 256
 	// Up to fewCalls calls at once are no storm, and so not worth a system call each.
@@ -58,13 +61,23 @@ func (p *Pacer) End() {
 
 func (p *Pacer) mostCalls() int64 { return int64(p.MaxCalls + maxSurplus) }
 
-// isBusy reports whether the limit on calls is reached, or whether many calls are waiting for a CPU.
-func (p *Pacer) isBusy() bool {
+// AddCredit changes the credit of the connection of ctx, which starts at 0. Losing a concurrent change is harmless.
+func AddCredit(ctx context.Context, change int64) {
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
+		c.credit.Store(min(max(c.credit.Load()+change, -maxCredit), maxCredit))
+	}
+}
+
+// isBusy reports whether the limit on calls is reached, or whether too many calls are waiting for a CPU. A nil c has no credit.
+func (p *Pacer) isBusy(c *connection) bool {
 	if p.calls.Load() >= int64(p.MaxCalls) {
 		return true
 	}
 	runnable := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
 	metrics.Read(runnable)
+	if c != nil && c.credit.Load() > 0 {
+		return runnable[0].Value.Uint64() > uint64(p.mostCalls())
+	}
 	return runnable[0].Value.Uint64() > maxRunnable
 }
 
@@ -102,12 +115,11 @@ var errClientGone = status.Error(codes.Canceled, "the client has closed the conn
 // in memory until it has read the last.
 func (p *Pacer) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	c, hasConnection := ctx.Value(connectionKey{}).(*connection)
-	isBusy := p.isBusy()
-	mayBeStorm := isBusy || p.calls.Load() > fewCalls
+	mayBeStorm := p.calls.Load() > fewCalls || p.isBusy(nil) // credit is no reason to keep the calls of a client that has gone
 	if hasConnection && mayBeStorm && isReset(c.socket) {
 		return ctx, errClientGone
 	}
-	if !isBusy { // unlike a read, a call is too frequent to pause each time
+	if !mayBeStorm || !p.isBusy(c) { // unlike a read, a call is too frequent to pause each time
 		return ctx, nil
 	}
 	paused := p.pause()
@@ -133,13 +145,12 @@ func paceIfHTTP2(socket net.Conn, c *connection) {
 func (s *lingeringSocket) Read(p []byte) (int, error) {
 	if c := s.paced.Load(); c != nil {
 		pacer := &c.owner.Pacer
-		wasBusy := pacer.isBusy()
-		paused := pacer.pause()
-		if wasBusy { // otherwise, the connection has only let its own calls run
-			c.paused.Add(int64(paused))
-		}
-		if pacer.isBusy() {
+		if pacer.isBusy(c) {
+			c.paused.Add(int64(pacer.pause()))
 			p = p[:min(len(p), stormReadBytes)]
+		}
+		if c.credit.Load() <= 0 { // one read may start many calls, so let those of the last read run first
+			runtime.Gosched()
 		}
 	}
 	return s.TCPConn.Read(p)

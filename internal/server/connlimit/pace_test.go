@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -54,6 +55,7 @@ func acceptTLS(t *testing.T, protocol string) (ours *lingeringSocket, theirs net
 func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 	const requests = 200
 	ours, theirs := acceptTLS(t, "h2")
+	ours.listener.conns.Pacer.MaxCalls = 2000
 	_, err := theirs.Write(make([]byte, requests))
 	require.NoError(t, err)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -176,13 +178,110 @@ func TestOnlyGoroutinesThatWaitForACPUMakeTheServerBusy(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		assert.False(t, pacer.isBusy(), "the goroutines of idle connections are no storm")
+		assert.False(t, pacer.isBusy(nil), "the goroutines of idle connections are no storm")
 
 		close(storm)
-		assert.True(t, pacer.isBusy())
+		assert.True(t, pacer.isBusy(nil))
 
 		isOver.Store(true)
 		synctest.Wait()
-		assert.False(t, pacer.isBusy())
+		assert.False(t, pacer.isBusy(nil))
+	})
+}
+
+// whileRunnable calls check while the given number of goroutines are waiting for the only CPU.
+func whileRunnable(goroutines int, check func()) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var isOver atomic.Bool
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer isOver.Store(true)
+	for range goroutines {
+		running.Go(func() {
+			for !isOver.Load() {
+				runtime.Gosched()
+			}
+		})
+	}
+	check()
+}
+
+func TestConnectionWithCreditIsPacedOnlyFromTheLimitOnCalls(t *testing.T) {
+	pacer := Pacer{MaxCalls: 1000}
+	proxy := new(connection)
+	proxy.credit.Store(1)
+
+	whileRunnable(pacer.MaxCalls, func() {
+		assert.False(t, pacer.isBusy(proxy))
+		assert.True(t, pacer.isBusy(new(connection)), "a new connection has no credit")
+		assert.True(t, pacer.isBusy(nil), "a connection that we have closed has no credit")
+	})
+	whileRunnable(2*pacer.MaxCalls, func() {
+		assert.True(t, pacer.isBusy(proxy), "calls that have not begun yet take memory too")
+	})
+
+	pacer.calls.Store(int64(pacer.MaxCalls))
+	assert.True(t, pacer.isBusy(proxy))
+}
+
+func TestCreditFollowsMostOfTheRecentCalls(t *testing.T) {
+	c := new(connection)
+	ctx := context.WithValue(t.Context(), connectionKey{}, c)
+	endCalls := func(calls int, change int64) {
+		for range calls {
+			AddCredit(ctx, change)
+		}
+	}
+
+	endCalls(10_000, 1)
+	endCalls(maxCredit-1, -1)
+	require.Positive(t, c.credit.Load(), "a few failures must not cost a proxy its credit")
+	endCalls(1, -1)
+	require.Zero(t, c.credit.Load(), "a long run of successes must not protect a storm")
+
+	endCalls(10_000, -1)
+	endCalls(maxCredit, 1)
+	require.Zero(t, c.credit.Load(), "a few successes must not end the pacing of a storm")
+	endCalls(1, 1)
+	require.Positive(t, c.credit.Load(), "a storm that has ended must be forgotten")
+}
+
+// A connection that let other calls run before each read would get only a few calls in each round of the scheduler.
+func TestHTTP2ConnectionWithCreditReadsWithoutAPause(t *testing.T) {
+	ours, theirs := acceptTLS(t, "h2")
+	ours.listener.conns.Pacer.MaxCalls = 2000
+	c := ours.paced.Load()
+	c.credit.Store(1)
+	const reads = 200
+	_, err := theirs.Write(make([]byte, reads))
+	require.NoError(t, err)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+
+	var waiting atomic.Int64
+	var mostWaiting int64
+	for range reads {
+		_, err := ours.Read(make([]byte, 1))
+		require.NoError(t, err)
+		mostWaiting = max(mostWaiting, waiting.Add(1))
+		go waiting.Add(-1)
+	}
+
+	require.Greater(t, mostWaiting, int64(reads/10))
+	require.Zero(t, c.paused.Load())
+}
+
+func TestCreditDoesNotKeepTheCallsOfAClientThatHasGone(t *testing.T) {
+	ours, theirs := acceptTLS(t, "h2")
+	c := &connection{socket: ours.TCPConn}
+	c.credit.Store(maxCredit)
+	ctx := context.WithValue(t.Context(), connectionKey{}, c)
+	require.NoError(t, theirs.(*net.TCPConn).SetLinger(0))
+	require.NoError(t, theirs.Close())
+	require.Eventually(t, func() bool { return isReset(c.socket) }, time.Minute, time.Millisecond)
+
+	pacer := Pacer{MaxCalls: 2000}
+	whileRunnable(2*maxRunnable, func() {
+		_, err := pacer.Tap(ctx, nil)
+		assert.ErrorIs(t, err, errClientGone)
 	})
 }
