@@ -31,7 +31,7 @@ import (
 )
 
 var (
-	leakSize     = flag.Int64("leak", 4000, "how many clients BenchmarkMemoryOfLeakedConnections leaks")
+	leakSize     = flag.Int64("leak", 10_000, "how many clients BenchmarkMemoryOfLeakedConnections leaks")
 	leakKeyBytes = flag.Int("leak-key-bytes", 10, "the length of the key that each leaked client looks up")
 )
 
@@ -58,7 +58,7 @@ func BenchmarkMemoryOfLeakedConnections(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
-				service, secure := serveInChartLimit(b, c.hasTLS, kafkatest.NewStub(b, kafkatest.StubConfig{}))
+				service, secure := serveInContainer(b, chartMemoryMiB, c.hasTLS, kafkatest.NewStub(b, kafkatest.StubConfig{}))
 				failed := leak(func() error { return c.call(b, service, secure) })
 
 				service.ready(b)
@@ -90,8 +90,9 @@ func leak(call func() error) int64 {
 	return failed.Load()
 }
 
-// serveInChartLimit starts a service as if it had 256 MiB. With TLS, it also returns the configuration for a client.
-func serveInChartLimit(b *testing.B, hasTLS bool, kafka *kafkatest.Stub, flags ...string) (*process, *tls.Config) {
+// serveInContainer starts a service as if its container had the given memory limit in MiB. With TLS, it also returns the
+// configuration for a client.
+func serveInContainer(b *testing.B, mib int, hasTLS bool, kafka *kafkatest.Stub, flags ...string) (*process, *tls.Config) {
 	var secure *tls.Config
 	if hasTLS {
 		ca := kafkatest.NewAuthority(b, "test CA")
@@ -104,7 +105,7 @@ func serveInChartLimit(b *testing.B, hasTLS bool, kafka *kafkatest.Stub, flags .
 		secure = &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}
 	}
 
-	inContainer(b, 256)
+	inContainer(b, mib)
 	service := serve(b, []string{kafka.Addr()}, flags...)
 	service.ready(b)
 	return service, secure

@@ -21,6 +21,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
+// chartMemoryMiB is the default memory limit of the Helm chart.
+const chartMemoryMiB = 512
+
 // inContainer sets GOMEMLIMIT for the processes that the test starts afterward, as if their container had the given
 // memory limit in MiB.
 func inContainer(t testing.TB, mib int) {

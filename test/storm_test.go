@@ -50,19 +50,34 @@ type stormProtocol struct {
 	connect        func(b *testing.B, service *process, secure *tls.Config) stormClient
 }
 
-// BenchmarkMemoryInAStormOfRetries reports the peak memory of a service with the chart's memory limit, while clients repeat
-// their calls at once. It also reports how the calls have ended, because callers must learn of the overload.
+// A stormSetup says why the clients of a storm repeat their calls, and how much memory the service's container has.
+type stormSetup struct {
+	cause     string
+	memoryMiB int
+}
+
+var stormSetups = []stormSetup{
+	{"healthy", chartMemoryMiB},
+	{"silent", chartMemoryMiB},
+	{"revoked-token", chartMemoryMiB},
+	{"revoked-token", 256}, // many users have this limit, and callers without a valid token must not exceed it
+}
+
+// BenchmarkMemoryInAStormOfRetries reports the peak memory of a service while clients repeat their calls at once. The peak
+// should stay below the memory limit in the name of the row. The benchmark also reports how the calls have ended, because
+// callers must learn of the overload.
 func BenchmarkMemoryInAStormOfRetries(b *testing.B) {
 	for _, protocol := range []stormProtocol{
 		{"gRPC", false, 1000, connectChannel},
 		{"HTTP2", true, 1000, connectHTTP2},
 		{"HTTP1", false, 25, connectHTTP1}, // each call needs a connection, so file descriptors limit the calls
 	} {
-		for _, cause := range []string{"healthy", "silent", "revoked-token"} {
+		for _, setup := range stormSetups {
 			for _, clients := range []int{32, 320} {
-				b.Run(fmt.Sprint(protocol.name, "/", cause, "/", clients), func(b *testing.B) {
+				name := fmt.Sprintf("%s/%s/%d/%dMiB", protocol.name, setup.cause, clients, setup.memoryMiB)
+				b.Run(name, func(b *testing.B) {
 					for b.Loop() {
-						storm(b, protocol, cause, clients)
+						storm(b, protocol, setup, clients)
 					}
 				})
 			}
@@ -70,16 +85,17 @@ func BenchmarkMemoryInAStormOfRetries(b *testing.B) {
 	}
 }
 
-func storm(b *testing.B, protocol stormProtocol, cause string, clients int) {
+func storm(b *testing.B, protocol stormProtocol, setup stormSetup, clients int) {
 	kafka := kafkatest.NewStub(b, kafkatest.StubConfig{})
 	accepted := stormToken
-	switch cause {
+	switch setup.cause {
 	case "silent":
 		kafka.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {})
 	case "revoked-token":
 		accepted += "-renewed"
 	}
-	service, secure := serveInChartLimit(b, protocol.hasTLS, kafka, "--auth-token-file", testenv.File(b, "tokens", "storm:"+accepted))
+	tokens := testenv.File(b, "tokens", "storm:"+accepted)
+	service, secure := serveInContainer(b, setup.memoryMiB, protocol.hasTLS, kafka, "--auth-token-file", tokens)
 	lowerPriority(b, service)
 
 	var all []stormClient
