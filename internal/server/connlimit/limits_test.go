@@ -9,17 +9,19 @@ import (
 )
 
 func TestConnectionLimitFollowsMemoryAndFileDescriptors(t *testing.T) {
-	const chart = 224 << 20
+	const small = 224 << 20            // GOMEMLIMIT in a container with 256 MiB
+	const chart = (512 << 20) * 9 / 10 // GOMEMLIMIT with the Helm chart's memory limit
 	for _, c := range []struct {
 		memory, files int64
 		want          int
 	}{
-		{chart, 1 << 20, 3058},
-		{chart, 4096, 3058},
-		{chart, 2048, 1024},
-		{chart, 1024, 256},
-		{chart, 64, 16},
-		{chart, 16, 8},
+		{chart, 1 << 20, 6291},
+		{small, 1 << 20, 3058},
+		{small, 4096, 3058},
+		{small, 2048, 1024},
+		{small, 1024, 256},
+		{small, 64, 16},
+		{small, 16, 8},
 		{math.MaxInt64, 20_000, 15_000},
 		{math.MaxInt64, math.MaxInt32, 27_962},
 	} {
