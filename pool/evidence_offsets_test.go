@@ -469,7 +469,7 @@ func TestRoundAndRefreshShareTheOnlyConnectionOfABroker(t *testing.T) {
 func TestRoundsGoOnWhileARefreshIsStuck(t *testing.T) {
 	withKRaft(t, kraftOptions{adjust: []func(*Config){withoutDiscovery}}, func(t *testing.T, k *kraftCluster) {
 		k.mu.Lock()
-		k.discovery.running = new(task) // without discovery, nothing ends this refresh
+		k.discovery.running = &task{running: t.Context()} // without discovery, nothing ends this refresh
 		k.mu.Unlock()
 
 		k.stall()

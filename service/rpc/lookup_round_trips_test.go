@@ -150,9 +150,6 @@ func TestOneSlowBrokerAddsLittleLatencyToALargeLookup(t *testing.T) {
 	}
 }
 
-// Suppose that 100 keys are split evenly over four connections. If one connection is slow, its 25 keys delay the whole
-// call. So the Finder holds some keys back for whichever connection is free first. That takes more round trips, which is
-// worth it on a fast link like this one.
 func TestLookupSpreadsItsKeysOverAllConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
@@ -165,9 +162,8 @@ func TestLookupSpreadsItsKeysOverAllConnections(t *testing.T) {
 		go kafka.finder.Find(t.Context(), kafkawire.KeyTypeGroup, kafkatest.WellFormedKeys(0, "key", 100))
 		time.Sleep(slowRoundTrip)
 
-		// This broker needs one request per key. Each of the four connections takes a quarter of the keys still in the queue,
-		// and sends their requests without waiting for responses. That is 25 of 100, 19 of 75, 14 of 56, and 11 of 42. The
-		// broker doesn't respond, so no connection becomes free for the last 31 keys.
-		require.Equal(t, 25+19+14+11, broker.Count(kafkawire.APIKeyFindCoordinator))
+		// This broker needs one request per key. Each of the four connections takes a quarter of the keys, and sends their
+		// requests without waiting for responses.
+		require.Equal(t, 4*25, broker.Count(kafkawire.APIKeyFindCoordinator))
 	})
 }
