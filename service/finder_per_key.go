@@ -14,7 +14,7 @@ import (
 const (
 	minKeys      = 4                     // for fewer keys, another connection costs more time than it saves
 	delayPerKey  = 50 * time.Microsecond // how much one more key delays the average response of a batch
-	maxBatchTime = 50 * time.Millisecond // a slow broker gets only as many keys as it answers in this time
+	maxBatchTime = 50 * time.Millisecond // a slow broker gets only the keys that it answers in this time, or in a round trip
 	freeTurns    = 3                     // this many batches may be in flight before the next waits for its turn
 )
 
@@ -39,10 +39,11 @@ func (p *pending) takeTurn(from *line, lease *pool.Lease) int {
 	p.turn = min(turn, p.turn+(turn-p.turn)/8) // it rises slowly, so that a distant broker doesn't set the turns of the others
 	p.nextTurn = time.Now().Add(p.turn)
 
+	pace := max(1, lease.Pace())
 	keys := max(minKeys, (from.queued+p.inFlight+connections-1)/connections)
 	if p.activeBatches() < connections { // the last free connection takes only its share, which evens out the batches
-		keys = max(keys, p.fullTurn())
+		keys = max(keys, min(p.fullTurn(), int(2*p.turn/pace))) // a slow broker fills a turn with fewer keys
 	}
-	answerable := max(2, int(maxBatchTime/max(1, lease.Pace()))) // it takes two responses to measure the pace again
+	answerable := max(2, int(max(maxBatchTime, lease.Latency())/pace)) // it takes two responses to measure the pace again
 	return min(keys, answerable, p.f.cfg.PipelineWindow)
 }

@@ -109,6 +109,26 @@ func TestLoneCallerOnOldKafkaWaitsForNoTurn(t *testing.T) {
 	}
 }
 
+// If all brokers are slow, smaller batches would only add round trips, and larger ones would leave connections unused.
+func TestBatchesFitBrokersThatAreAllSlow(t *testing.T) {
+	const ms = time.Millisecond
+	for _, test := range []struct {
+		brokers, callers, keys     int
+		roundTrip, perLookup, most time.Duration
+	}{
+		{brokers: 1, callers: 1, keys: 100, roundTrip: 200 * ms, perLookup: 5 * ms, most: 420 * ms},
+		{brokers: 3, callers: 2, keys: 50, roundTrip: 20 * ms, perLookup: ms, most: 42 * ms},
+	} {
+		onDistantOldKafka(t, test.brokers, func(r *rig) {
+			for _, stub := range r.stubs {
+				moveAway(stub, test.roundTrip, test.perLookup)
+			}
+			load := callerLoad{callers: test.callers, keys: test.keys, warmUp: 50 * test.roundTrip, lasts: 50 * test.roundTrip}
+			require.LessOrEqual(t, r.meanCall(load), test.most, "%+v", test)
+		})
+	}
+}
+
 func TestSlowOldBrokerHoldsUpFewCalls(t *testing.T) {
 	for keys, most := range map[int]time.Duration{100: 80 * time.Millisecond, 101: 80 * time.Millisecond, 1000: 400 * time.Millisecond} {
 		for slow := range 3 {

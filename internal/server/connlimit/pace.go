@@ -19,7 +19,7 @@ import (
 // thousands would wait in memory, where no limit counts them. HTTP/1 needs no pacing, because it carries one call at a time.
 //
 // While the server is busy, a connection lets other calls run before it reads more, and waits if too many are being refused.
-// That would starve a proxy's connection, so a connection with credit ([AddCredit]) is paced only from the limit on calls.
+// That would starve a proxy's connection, so one with credit ([AddCredit]) is paced only when the calls fill the limit.
 type Pacer struct {
 	// MaxCalls is the limit on calls in flight. The Pacer lets more calls than that begin, so that the callers of a storm
 	// are refused, and learn of the overload. It must not change while the server runs.
