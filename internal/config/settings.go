@@ -177,6 +177,7 @@ type Auth struct {
 type OIDC struct {
 	Issuer    string
 	Audience  []string
+	Subjects  []string
 	CAFile    string
 	ClockSkew time.Duration
 }
