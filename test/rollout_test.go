@@ -28,6 +28,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // TestRollout simulates Kubernetes rolling updates of coordsvc, with the timings of the rendered Helm chart. No call may
@@ -75,6 +76,8 @@ func TestRollout(t *testing.T) {
 			count.Add(1)
 		}))
 	}
+
+	c.failToUpdate(t)
 
 	began := time.Now()
 	const updates = 2 // back to back: the second update starts while the last old Pod is still stopping
@@ -218,6 +221,16 @@ func (c *rollingCluster) update(t *testing.T) {
 		time.Sleep(c.chart.minReady)
 		c.delete(t, p)
 	}
+}
+
+// failToUpdate starts a Pod with a mistake that the chart lets through. The Pod must name it and exit, so it never gets
+// ready, and Kubernetes stops no old Pod.
+func (c *rollingCluster) failToUpdate(t *testing.T) {
+	t.Helper()
+	settings := testenv.File(t, "coordsvc.yaml", "kafka: {brokers: ["+c.brokers[0]+"]}\nlookup: {max-timeout: 2s}\n")
+	out, err := command("serve", "--config", settings).CombinedOutput()
+	require.Error(t, err)
+	require.Regexp(t, "lookup.max-timeout .* is less than lookup.default-timeout", string(out))
 }
 
 // delete removes a Pod from the Services, and terminates the Pod in the background.

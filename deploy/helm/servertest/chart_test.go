@@ -422,9 +422,48 @@ func testLifecycle(t *testing.T, r *release) {
 		return "1 Pod ran and succeeded", err
 	})
 
+	testMistakeInSettings(t, r, len(installed))
 	testAccessChanges(t, r)
 	testDrains(t, r)
 	check(t, "uninstall", func(ctx context.Context) (string, error) { return "done", r.uninstall(ctx) })
+}
+
+// testMistakeInSettings checks that the old Pods outlast an upgrade whose Pods never get ready, and that a rollback restores
+// the ConfigMap that they would read after a restart. kwok runs no container, so a node selector keeps the new Pods unready.
+func testMistakeInSettings(t *testing.T, r *release, wanted int) {
+	const mistake = "max-timeout: 2s"
+	var old []object
+	hasMistake := func(ctx context.Context) (bool, error) {
+		out, err := r.kubectl(ctx, "-n", r.namespace, "get", "configmap", r.name, "-o", "jsonpath={.data}")
+		return strings.Contains(out.stdout, mistake), err
+	}
+
+	check(t, "an upgrade with a mistake that only the service finds", func(ctx context.Context) (_ string, err error) {
+		if old, err = r.pods(ctx, wanted, 30*time.Second); err != nil {
+			return "", err
+		}
+		flags := []string{"--set=config.lookup.max-timeout=2s", "--set=nodeSelector.nowhere=a", "--wait", "--timeout=5s"}
+		if _, err := r.helmCommand(ctx, slices.Concat([]string{"upgrade", r.name, r.chart}, r.values, flags)...); err == nil {
+			return "", errors.New("the upgrade succeeded")
+		}
+		if isShared, err := hasMistake(ctx); err != nil || !isShared {
+			return "", errors.Join(err, errors.New("the upgrade didn't reach the ConfigMap"))
+		}
+		pods, err := r.get(ctx, r.namespace, "pods", r.selector())
+		ready := slices.DeleteFunc(pods, func(p object) bool { return !p.ready() })
+		return "the old Pods stay ready", errors.Join(err, difference(uids(old), uids(ready)))
+	})
+
+	check(t, "rollback of that upgrade", func(ctx context.Context) (string, error) {
+		if err := r.change(ctx, "rollback", r.name); err != nil {
+			return "", err
+		}
+		if remains, err := hasMistake(ctx); err != nil || remains {
+			return "", errors.Join(err, errors.New("the ConfigMap still has the mistake"))
+		}
+		pods, err := r.pods(ctx, wanted, 30*time.Second)
+		return "the same Pods run, with their own settings", errors.Join(err, difference(uids(old), uids(pods)))
+	})
 }
 
 // testAccessChanges checks that an upgrade both adds and removes the fields and objects that depend on who may call the API.

@@ -74,7 +74,7 @@ func TestNetworkPolicyAdmitsStrangersOnlyWithAuthenticationOrAList(t *testing.T)
 		"source ranges":         {sourceRanges, ownNamespaceAndRange, ownNamespaceAndRange},
 		"tokens from a Secret":  {restIngress + "secrets: {tokens: {name: a}}", anybody, anybody},
 		"tokens from a file":    {nodePort + "config: {auth: {token-file: /a}}", anybody, anybody},
-		"issuer":                {sourceRanges + `config: {auth: {oidc: {issuer: "https://a", audience: a}}}`, anybody, anybody},
+		"issuer":                {sourceRanges + withIssuer + withPolicy, anybody, anybody},
 		"client certificates":   {loadBalancer + certificates, anybody, anybody},
 		"both tokens and peers": {"secrets: {tokens: {name: a}}\nnetworkPolicy: {httpFrom: [{podSelector: {}}]}", anybody, ownNamespace},
 	} {
@@ -125,92 +125,41 @@ func TestPublishingNeedsNoNetworkPolicyWithAuthenticationOrSourceRanges(t *testi
 	}
 }
 
-func TestChartRecognizesTheIssuersOfKubernetesClusters(t *testing.T) {
-	for issuer, want := range map[string]string{
-		"https://kubernetes.default.svc":                                        ownNamespace,
-		"https://kubernetes.default.svc.cluster.local":                          ownNamespace,
-		"https://Kubernetes.default:443/":                                       ownNamespace,
-		"https://10.96.0.1":                                                     ownNamespace,
-		"https://[fd00::1]:443":                                                 ownNamespace,
-		"https://api.prod.example:6443":                                         ownNamespace,
-		"https://oidc.eks.eu-west-1.amazonaws.com/id/A1":                        ownNamespace,
-		"https://container.googleapis.com/v1/projects/a/locations/b/clusters/c": ownNamespace,
-		"https://westeurope.oic.prod-aks.azure.com/a/b/":                        ownNamespace,
-		"https://a.hcp.westeurope.azmk8s.io":                                    ownNamespace,
-		"https://a.k8s.ondigitalocean.com":                                      ownNamespace,
-		"https://oidc-ack-cn-hangzhou.oss-cn-hangzhou.aliyuncs.com/a":           ownNamespace,
-		"https://10.0.0.5:6443":                                                 ownNamespace,
-		"https://oidc.op1.openshiftapps.com/a":                                  ownNamespace,
-		"https://rh-oidc.s3.us-east-1.amazonaws.com/a":                          ownNamespace,
-		"https://api.internal.prod.k8s.local":                                   ownNamespace,
-		"https://objectstorage.us-ashburn-1.oraclecloud.com/n/a/b/oidc/o/b":     ownNamespace,
-
-		"https://10.0.0.5:9000":                                     anybody,
-		"https://[fd00::1]:5556":                                    anybody,
-		"https://keycloak.apps.a.p1.openshiftapps.com/realms/prod":  anybody,
-		"https://idcs-a.identity.oraclecloud.com":                   anybody,
-		"https://keycloak.auth.svc.cluster.local/realms/kubernetes": anybody,
-		"https://10.0.0.5:8443/realms/prod":                         anybody,
-		"https://login.example:6443/realms/prod":                    anybody,
-		"https://keycloak.k8s.local/realms/prod":                    anybody,
-		"https://dex.prod.k8s.local":                                anybody,
-		"https://kubernetes.example":                                anybody,
-		"https://cognito-idp.eu-west-1.amazonaws.com/a":             anybody,
-		"https://accounts.google.com":                               anybody,
-		"https://login.microsoftonline.com/a/v2.0":                  anybody,
-		"http://127.0.0.1:5556":                                     anybody,
-	} {
-		t.Run(issuer, func(t *testing.T) {
-			t.Parallel()
-			args := plainWith(t, "config: {auth: {oidc: {audience: a, issuer: '"+issuer+"'}}}")
-			requirePeers(t, decode(t, render(t, helms["Helm 4"], "release", args...)), want, want)
-		})
-	}
-}
-
-// Any Pod can get a service account token with the right audience, so something else must restrict the callers.
-func TestServiceAccountsOpenAllNamespacesOnlyIfTheCallersAreRestricted(t *testing.T) {
+func TestChartAcceptsAnIssuerOnlyIfTheCallersAreNamed(t *testing.T) {
 	policyFor := func(caller string) string {
 		return strings.Replace(withPolicy, "jwt:system:serviceaccount:orders:*", caller, 1)
 	}
-	for name, c := range map[string]struct{ values, want string }{
-		"nothing":                      {"", ownNamespace},
-		"token file":                   {withTokens, ownNamespace},
-		"policy that only limits keys": {strings.Replace(withPolicy, "true", "false", 1), ownNamespace},
-		"policy for every caller":      {policyFor("*"), ownNamespace},
-		"policy for every JWT":         {policyFor("jwt:*"), ownNamespace},
-		"policy for every account":     {policyFor("jwt:system:serviceaccount:*"), ownNamespace},
-		"policy for one namespace":     {withPolicy, anybody},
-		"policy for the token file":    {withTokens + policyFor("token:*"), anybody},
-		"own policy file":              {"config: {auth: {policy-file: /a}}", anybody},
-		"client certificates":          {withCertificates, anybody},
-
-		// The chart doesn't know the URL in withIssuer, so only the policy can show that the issuer is a cluster.
-		"unknown URL and every account":   {withIssuer + policyFor("jwt:system:serviceaccount:*"), ownNamespace},
-		"unknown URL and only key limits": {withIssuer + strings.Replace(withPolicy, "true", "false", 1), ownNamespace},
-		"unknown URL and one namespace":   {withIssuer + withPolicy, anybody},
-		"unknown URL and every JWT":       {withIssuer + policyFor("jwt:*"), anybody},
+	for name, c := range map[string]struct {
+		values  string
+		isNamed bool
+	}{
+		"nothing":                   {"", false},
+		"token file":                {withTokens, false},
+		"no subjects":               {"config: {auth: {oidc: {subjects: []}}}", false},
+		"blank subjects":            {"config: {auth: {oidc: {subjects: ' '}}}", false},
+		"policy for every caller":   {policyFor("*"), false},
+		"policy for the token file": {withTokens + policyFor("token:*"), false},
+		"subjects":                  {withSubjects, true},
+		"subjects as a text":        {"config: {auth: {oidc: {subjects: 'a,b'}}}", true},
+		"all subjects":              {"config: {auth: {oidc: {subjects: ['*']}}}", true},
+		"policy for one namespace":  {withPolicy, true},
+		"policy for every JWT":      {policyFor("jwt:*"), true},
+		"own policy file":           {"config: {auth: {policy-file: /a}}", true},
+		"client certificates":       {withCertificates, true},
 	} {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {
 				t.Parallel()
-				requirePeers(t, decode(t, render(t, program, "release", plainWith(t, withAccounts, c.values)...)), c.want, c.want)
+				args := plainWith(t, withIssuer, restIngress, c.values)
+				if !c.isNamed {
+					_, errs, err := helm(program, slices.Concat([]string{"template", "release", chart}, args)...)
+					require.Error(t, err)
+					require.Contains(t, errs, "- config.auth.oidc.issuer: no subject is named")
+					args = append(args, valuesArgs(t, regexp.MustCompile(`config: \{auth: .*\]\}\}\}`).FindString(errs))...)
+				}
+				requirePeers(t, decode(t, render(t, program, "release", args...)), anybody, anybody)
 			})
 		}
-	}
-}
-
-func TestRefusalAndNotesPrintThePolicyThatRestrictsServiceAccounts(t *testing.T) {
-	_, refusal, err := helm(helms["Helm 4"], slices.Concat([]string{"template", "release", chart}, plainWith(t, withAccounts, restIngress))...)
-	require.Error(t, err)
-	require.Contains(t, refusal, "- ingress.http.enabled: would publish the API to every Pod")
-	text := notes(t, plainWith(t, withAccounts)...)
-	require.Contains(t, text, "opens gRPC and REST only to the namespace kafka-tools.")
-	require.NotContains(t, text, "authentication is off")
-
-	for _, advice := range []string{refusal, text} {
-		line := regexp.MustCompile(`policy: \{.*?\}\]\}`).FindString(advice)
-		requirePeers(t, decode(t, render(t, helms["Helm 4"], "release", plainWith(t, withAccounts, restIngress, line)...)), anybody, anybody)
 	}
 }
 
@@ -306,6 +255,41 @@ func TestSourceRangesForEverybodyWorkWithAnyTrafficPolicy(t *testing.T) {
 		for _, more := range []string{"", "networkPolicy: {extraIngress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}"} {
 			objects := decode(t, render(t, helms["Helm 4"], "release", plainWith(t, values, more)...))
 			require.EqualValues(t, chosen, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy, more)
+		}
+	}
+}
+
+func TestPodServesUntilItsLoadBalancerHasStoppedUsingItsNode(t *testing.T) {
+	const local = "service: {type: LoadBalancer, externalTrafficPolicy: Local}\n" + withTokens
+	for name, c := range map[string]struct {
+		values       string
+		sleep, grace int64
+		warns        bool
+	}{
+		"ClusterIP":              {"", 5, 50, false},
+		"Cluster":                {loadBalancer + withTokens, 5, 50, false},
+		"long grace with others": {"terminationGracePeriodSeconds: 300", 5, 300, false},
+		"Local by the chart":     {sourceRanges, 65, 110, false},
+		"Local by the user":      {local, 65, 110, false},
+		"own sleep":              {local + "preStopSleepSeconds: 20", 20, 65, true},
+		"no sleep":               {local + "preStopSleepSeconds: 0", 0, 45, true},
+		"long grace":             {local + "terminationGracePeriodSeconds: 300", 65, 300, false},
+		"short grace":            {local + "terminationGracePeriodSeconds: 60", 15, 60, true},
+		"shortest grace":         {local + "terminationGracePeriodSeconds: 11", 5, 11, true},
+		"long drain":             {local + "terminationGracePeriodSeconds: 120\nconfig: {shutdown: {drain-timeout: 90s}}", 20, 120, true},
+	} {
+		for helmName, program := range helms {
+			t.Run(name+"/"+helmName, func(t *testing.T) {
+				t.Parallel()
+				spec := pod(t, decode(t, render(t, program, "release", plainWith(t, c.values)...)))
+				var sleep int64
+				if lifecycle := spec.Containers[0].Lifecycle; lifecycle != nil {
+					sleep = lifecycle.PreStop.Sleep.Seconds
+				}
+				require.Equal(t, c.sleep, sleep)
+				require.Equal(t, c.grace, *spec.TerminationGracePeriodSeconds)
+				require.Equal(t, c.warns, strings.Contains(notes(t, plainWith(t, c.values)...), "a stopping Pod serves for only"))
+			})
 		}
 	}
 }

@@ -197,10 +197,11 @@ func TestFirstStepsInDocsAdmitAnotherNamespace(t *testing.T) {
 func TestServiceAccountExampleInDocsRestrictsTheCallers(t *testing.T) {
 	_, values := documented(t, "yaml")
 	example := values["Service accounts as callers"][0]
-	requirePeers(t, decode(t, render(t, helms["Helm 4"], "coordsvc", plainWith(t, example)...)), anybody, anybody)
+	objects := decode(t, render(t, helms["Helm 4"], "coordsvc", plainWith(t, example)...))
+	requirePeers(t, objects, anybody, anybody)
 
-	withoutPolicy, _, _ := strings.Cut(example, "policy:")
-	requirePeers(t, decode(t, render(t, helms["Helm 4"], "coordsvc", plainWith(t, withoutPolicy)...)), ownNamespace, ownNamespace)
+	subjects := settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Auth.OIDC.Subjects
+	require.Equal(t, []string{"system:serviceaccount:orders:orders-service"}, subjects)
 }
 
 // coordsvc serves only at the root path, so the Ingress must strip the prefix. This test applies the documented rewrite

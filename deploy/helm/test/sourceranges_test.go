@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,8 +14,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 )
 
-// This file tests one rule: the NetworkPolicy admits each source range on both API ports. If an ipBlock in httpFrom or
-// grpcFrom overlaps a range, the lists decide about that range instead.
+// This file tests one rule: a list of peers is final, so the source ranges apply only to an API port without a list.
 
 const (
 	rangeV4   = "10.0.0.0/8"
@@ -40,20 +39,19 @@ func ipBlocks(cidrs ...string) (blocks peers) {
 
 // A peerList is a value for httpFrom or grpcFrom.
 type peerList struct {
-	json     string
-	overlaps []string // the ranges of twoRanges that an ipBlock in the list overlaps
+	json  string
+	named []string // the ranges of twoRanges that the list has as an ipBlock
 }
 
 var peerLists = map[string]peerList{
-	"no list":         {json: `[]`},
-	"selectors":       {json: ownNamespaceAndOrders},
-	"nodes":           {json: `[{"ipBlock": {"cidr": "172.16.0.0/20"}}, {"ipBlock": {"cidr": "fd00::/64"}}]`},
-	"one range":       {ownNamespaceAndRange, []string{rangeV4}},
-	"narrower blocks": {`[{"ipBlock": {"cidr": "10.9.0.0/16"}}, {"ipBlock": {"cidr": "2001:db8:1::/48"}}]`, []string{rangeV4, rangeV6}},
-	"all but a range": {`[{"ipBlock": {"cidr": "::/0", "except": ["2001:db8::/32"]}}]`, []string{rangeV6}},
+	"no list":     {json: `[]`},
+	"selectors":   {json: ownNamespaceAndOrders},
+	"nodes":       {json: `[{"ipBlock": {"cidr": "172.16.0.0/20"}}, {"ipBlock": {"cidr": "fd00::/64"}}]`},
+	"one range":   {ownNamespaceAndRange, []string{rangeV4}},
+	"both ranges": {`[{"ipBlock": {"cidr": "10.0.0.0/8"}}, {"ipBlock": {"cidr": "2001:db8::/32"}}]`, []string{rangeV4, rangeV6}},
 }
 
-func TestNetworkPolicyAdmitsEachSourceRangeUnlessAListOverlapsIt(t *testing.T) {
+func TestSourceRangesApplyOnlyToAPortWithoutAList(t *testing.T) {
 	for grpcName, grpc := range peerLists {
 		for restName, rest := range peerLists {
 			for _, login := range []string{"no login", "tokens"} {
@@ -89,14 +87,13 @@ func checkSourceRanges(t *testing.T, program string, grpc, rest peerList, login,
 
 	wantTrafficPolicy := chosen
 	for port, list := range map[string]peerList{"grpc": grpc, "http": rest} {
-		own, added := parsePeers(t, list.json), []string{rangeV4, rangeV6}
-		wantOpen := len(own) == 0 && checks
-		if len(own) == 0 {
-			own = parsePeers(t, ownNamespace)
-		} else {
-			added = slices.DeleteFunc(added, func(r string) bool { return slices.Contains(grpc.overlaps, r) || slices.Contains(rest.overlaps, r) })
+		want := parsePeers(t, list.json)
+		wantOpen := len(want) == 0 && checks
+		if wantOpen {
+			want = parsePeers(t, ownNamespace)
+		} else if len(want) == 0 {
+			want = slices.Concat(parsePeers(t, ownNamespace), ipBlocks(rangeV4, rangeV6))
 		}
-		want := slices.Concat(own, ipBlocks(added...))
 
 		got, isOpen := admittedPeers(t, objects, newPod, port)
 		require.Equal(t, wantOpen, isOpen, port)
@@ -107,9 +104,6 @@ func checkSourceRanges(t *testing.T, program string, grpc, rest peerList, login,
 			}
 		}
 
-		if checks {
-			want = own
-		}
 		got, isOpen = admittedPeers(t, objects, oldPod, port)
 		require.False(t, isOpen, "%s of an old Pod", port)
 		require.ElementsMatch(t, want, got, "%s of an old Pod", port)
@@ -117,34 +111,26 @@ func checkSourceRanges(t *testing.T, program string, grpc, rest peerList, login,
 	require.EqualValues(t, wantTrafficPolicy, named[*corev1.Service](t, objects, "release-coordsvc").Spec.ExternalTrafficPolicy)
 }
 
-// Helm has no function for CIDRs, so the chart parses them itself.
-func TestChartAgreesWithNetipOnWhichBlocksOverlap(t *testing.T) {
-	cidrs := []string{
-		"0.0.0.0/0", "8.0.0.0/6", "10.0.0.0/8", "10.1.2.3/8", "10.127.255.255/32", "10.128.0.0/9", "11.0.0.0/8", "32.1.13.184/32",
-		"::/0", "::1/128", "a00::/8", "2001:db8::/32", "2001:0DB8:0:0:0:0:0:0/33", "2001:db8:8000::/33", "2001:db9::/32",
-		"2001:db8::1:0/112", "2001:db8::1:10/128", "2001:db8:0:0:0:0:1:a/128", "2001:db8:1::/48", "fe80::/10", "ffff::/16",
-		"64:ff9b::10.0.0.0/104", "64:ff9b::a01:0/112", "64:ff9b::b00:0/104",
-	}
-	ranges, err := json.Marshal(cidrs)
-	require.NoError(t, err)
-	for i, block := range cidrs {
-		for helmName, program := range helms {
-			t.Run(fmt.Sprint(i, "/", helmName), func(t *testing.T) {
+func TestInstallNotesNameTheSourceRangesThatAListLacks(t *testing.T) {
+	for name, rest := range peerLists {
+		for _, login := range []string{"no login", "tokens"} {
+			t.Run(name+"/"+login, func(t *testing.T) {
 				t.Parallel()
-				objects := decode(t, render(t, program, "release", plainWith(t,
-					"service: {type: LoadBalancer, loadBalancerSourceRanges: "+string(ranges)+"}",
-					"networkPolicy: {httpFrom: [{ipBlock: {cidr: '"+block+"'}}]}")...))
-				added := slices.DeleteFunc(slices.Clone(cidrs), func(r string) bool {
-					return netip.MustParsePrefix(r).Overlaps(netip.MustParsePrefix(block))
-				})
-				got, _ := admittedPeers(t, objects, one[*appsv1.Deployment](t, objects).Spec.Template.Labels, "http")
-				require.ElementsMatch(t, ipBlocks(append(added, block)...), got, block)
+				text := notes(t, plainWith(t, twoRanges, logins[login].values, "networkPolicy: {httpFrom: "+rest.json+"}")...)
+				require.NotContains(t, text, "networkPolicy.grpcFrom doesn't name")
+
+				missing := slices.DeleteFunc([]string{rangeV4, rangeV6}, func(r string) bool { return slices.Contains(rest.named, r) })
+				if rest.json == "[]" || len(missing) == 0 {
+					require.NotContains(t, text, "networkPolicy.httpFrom doesn't name")
+				} else {
+					require.Contains(t, text, "networkPolicy.httpFrom doesn't name "+strings.Join(missing, ", ")+" of")
+				}
 			})
 		}
 	}
 }
 
-// The notes suggest a list for gRPC here. An ipBlock in that list also affects REST, and an ipBlock for REST affects gRPC.
+// The notes suggest a list for gRPC here, which would take the source ranges away from that port unless it names them.
 func TestValuesInInstallNotesKeepTheSourceRangesOnBothPorts(t *testing.T) {
 	for name, rest := range peerLists {
 		t.Run(name, func(t *testing.T) {

@@ -17,7 +17,7 @@ const (
 	withTokens       = "secrets: {tokens: {name: a}}\n"
 	withIssuer       = "config: {auth: {oidc: {issuer: 'https://login.example/realms/prod', audience: a}}}\n"
 	withCertificates = "config: {tls: {enabled: true, client-auth: require}}\nsecrets: {serverTLS: {name: a}, clientCA: {name: a}}\n"
-	withAccounts     = "config: {auth: {oidc: {issuer: 'https://kubernetes.default.svc', audience: a}}}\n"
+	withSubjects     = "config: {auth: {oidc: {subjects: [orders]}}}\n"
 	withPolicy       = "policy: {hide-other-clusters: true, rules: [{callers: ['jwt:system:serviceaccount:orders:*'], prefixes: [a]}]}\n"
 )
 
@@ -26,12 +26,10 @@ var logins = map[string]struct {
 	values string
 	checks bool
 }{
-	"no login":               {"", false},
-	"tokens":                 {withTokens, true},
-	"issuer":                 {withIssuer, true},
-	"certificates":           {withCertificates, true},
-	"any service account":    {withAccounts, false},
-	"named service accounts": {withAccounts + withPolicy, true},
+	"no login":     {"", false},
+	"tokens":       {withTokens, true},
+	"issuer":       {withIssuer + withPolicy, true},
+	"certificates": {withCertificates, true},
 }
 
 // A revision is the result of one combination of values.
@@ -81,17 +79,16 @@ func revisions(t *testing.T) (made []revision) {
 
 // wantCallers returns who should be able to connect to an API port of a Pod while r is installed.
 func (r revision) wantCallers(port string, podChecks bool) []caller {
-	want := r.listed[port]
-	if want == nil {
-		if r.checks && podChecks {
-			return callers
-		}
-		want = []caller{neighbor}
+	switch {
+	case r.listed[port] != nil:
+		return r.listed[port]
+	case r.checks && podChecks:
+		return callers
+	case r.ranges && !r.checks:
+		return []caller{neighbor, inRange}
+	default:
+		return []caller{neighbor}
 	}
-	if r.ranges && (podChecks || !r.checks) {
-		return slices.Concat(want, []caller{inRange})
-	}
-	return want
 }
 
 // During an upgrade or a rollback, the objects of one revision apply to the Pods of another. Whatever authentication

@@ -18,6 +18,7 @@ config:
     oidc:
       issuer: https://issuer.example
       audience: [coordsvc]
+      subjects: [orders-service, "repo:shop/ops:*"]
 secrets:
   serverTLS:
     name: coordsvc-tls

@@ -135,7 +135,7 @@ fullnameOverride: {type: string, pattern: "^([a-z]([-a-z0-9]*[a-z0-9])?)?$", max
 rollingUpdate.maxSurge: share
 rollingUpdate.maxUnavailable: shareOfAll
 minReadySeconds: {type: [integer, "null"], minimum: 0, maximum: 2147483647}
-preStopSleepSeconds: {type: integer, minimum: 0, maximum: 3600}
+preStopSleepSeconds: {type: [integer, "null"], minimum: 0, maximum: 3600}
 terminationGracePeriodSeconds: {type: [integer, "null"], minimum: 1, maximum: 2147483647}
 resources:
   type: object

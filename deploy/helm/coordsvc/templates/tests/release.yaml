@@ -6,28 +6,9 @@ metadata:
   {{- include "coordsvc.metadata" (list . "-test" (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") (include "coordsvc.testLabels" . | fromYaml)) | nindent 2 }}
 spec:
   restartPolicy: Never
-  serviceAccountName: {{ include "coordsvc.serviceAccountName" . | quote }}
-  automountServiceAccountToken: false
-  enableServiceLinks: false
+  {{- include "coordsvc.podSpec" . | nindent 2 }}
   {{- with .Values.podSecurityContext }}
   securityContext:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.image.pullSecrets }}
-  imagePullSecrets:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.nodeSelector }}
-  nodeSelector:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.tolerations }}
-  tolerations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.extraInitContainers }}
-  # They can fetch files that the settings name.
-  initContainers:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   containers:
@@ -43,28 +24,7 @@ spec:
     {{- end }}
     {{- range $name, $args := $commands }}
     - name: {{ $name }}
-      image: {{ include "coordsvc.image" $ | quote }}
-      imagePullPolicy: {{ $.Values.image.pullPolicy | quote }}
+      {{- include "coordsvc.container" $ | nindent 6 }}
       args: {{ toJson $args }}
-      env:
-        {{- include "coordsvc.env" $ | nindent 8 }}
-      {{- with $.Values.resources }}
-      resources:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $.Values.securityContext }}
-      securityContext:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      volumeMounts:
-        {{- include "coordsvc.volumeMounts" $ | nindent 8 }}
-        {{- with $.Values.extraVolumeMounts }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-    {{- end }}
-  volumes:
-    {{- include "coordsvc.volumes" . | nindent 4 }}
-    {{- with .Values.extraVolumes }}
-    {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end }}
