@@ -1,9 +1,11 @@
 package config
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -77,11 +79,7 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 func (s *Setting) parse(value raw) (any, error) {
 	field := s.field(new(Settings))
 	if _, isList := field.(*[]string); isList {
-		list, err := parseList(value, s.Limit.separators)
-		for i := range list {
-			list[i] = s.Limit.spelled(list[i])
-		}
-		return list, err
+		return s.parseEntries(value)
 	}
 
 	if value.items != nil {
@@ -106,6 +104,23 @@ func (s *Setting) parse(value raw) (any, error) {
 	}
 }
 
+// parseEntries reads the value of a list setting.
+func (s *Setting) parseEntries(value raw) ([]string, error) {
+	if value.items == nil {
+		value.items = jsonItems(value.text)
+	}
+	list, err := parseList(value, s.Limit.separators)
+	for i := range list {
+		list[i] = s.Limit.spelled(list[i])
+	}
+
+	wasSplit := value.items == nil && len(list) > 1
+	if wasSplit && s.Limit.checkSplit != nil {
+		err = s.Limit.checkSplit(list)
+	}
+	return list, err
+}
+
 // format returns this setting's value in the given Settings, as a user would write it. It doesn't redact secrets.
 func (s *Setting) format(from *Settings) string {
 	switch field := s.field(from).(type) {
@@ -122,9 +137,21 @@ func (s *Setting) format(from *Settings) string {
 	case *time.Duration:
 		return formatDuration(*field)
 	case *[]string:
-		return strings.Join(*field, ",")
+		return s.formatList(*field)
 	}
 	return ""
+}
+
+// formatList joins the entries with commas. If that text wouldn't load as the same entries, it returns a JSON list instead.
+func (s *Setting) formatList(list []string) string {
+	joined := strings.Join(list, ",")
+	readBack, err := s.parseEntries(raw{text: joined})
+	isUnambiguous := err == nil && slices.Equal(readBack, list)
+	if len(list) == 0 || isUnambiguous {
+		return joined
+	}
+	text, _ := json.Marshal(list) // can't fail for strings
+	return string(text)
 }
 
 // formatDuration is like Duration.String, but drops trailing zero units: it returns 3m instead of 3m0s.
