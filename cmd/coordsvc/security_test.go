@@ -26,6 +26,7 @@ func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
 		"token file":                {args: []string{"--config", settings}, says: "auth.token-file (file " + settings + ":2): " + empty + ": it has no token"},
 		"certificate":               {args: []string{"--tls-enabled", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"}, says: "tls.cert-file (flag --tls-cert-file): /nowhere: cannot be read: no such file or directory"},
 		"issuer":                    {env: []string{"COORDSVC_AUTH_OIDC_ISSUER=http://login.example", "COORDSVC_AUTH_OIDC_AUDIENCE=a"}, says: "auth.oidc.issuer (environment COORDSVC_AUTH_OIDC_ISSUER): \"http://login.example\" must begin with https://"},
+		"issuer without subjects":   {args: []string{"--auth-oidc-issuer=https://127.0.0.1:1", "--auth-oidc-audience=a"}, says: `Add this line under auth.oidc: subjects: ["YOUR-SUBJECT"]`},
 		"missing CRL":               {args: []string{"--kafka-properties-file", lostList}, says: lostList + ":2): /nowhere: cannot be read"},
 		"invalid CRL":               {args: []string{"--kafka-properties-file", emptyList}, says: emptyList + ":2): " + empty + ": "},
 		"empty token file setting":  {env: []string{"COORDSVC_AUTH_TOKEN_FILE="}, says: "auth.token-file (environment COORDSVC_AUTH_TOKEN_FILE): is empty"},
@@ -44,4 +45,18 @@ func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestCommandsAcceptAnIssuerWithoutSubjectsBecauseOnlyTheServiceNeedsThem(t *testing.T) {
+	settings := testenv.File(t, "coordsvc.yaml", "kafka: {brokers: '127.0.0.1:1'}\nauth: {oidc: {issuer: 'https://127.0.0.1:1', audience: a}}")
+	got := commandLine{args: []string{"config", "--terminal", "--config", settings}}.run(t)
+	require.Zero(t, got.code, got.err)
+}
+
+func TestConfigWarnsAboutAStarInsideASubject(t *testing.T) {
+	got := commandLine{args: []string{
+		"config", "--kafka-brokers=127.0.0.1:1", "--auth-oidc-issuer=https://127.0.0.1:1", "--auth-oidc-audience=a", "--auth-oidc-subjects=repo:*:main",
+	}}.run(t)
+	require.Zero(t, got.code, got.err)
+	require.Contains(t, got.err, `warning: auth.oidc.subjects: the * inside the subject "repo:*:main" is not a wildcard`)
 }

@@ -342,9 +342,8 @@ auth:
     # Accepted audiences (aud) of a JWT. It is required with auth.oidc.issuer.
     #audience: "coordsvc"
 
-    # Accepted subjects (sub) of a JWT, in addition to the policy's jwt: callers. They are
-    # case-sensitive, and a trailing * matches any text. A lone * accepts every subject, which is
-    # safe only if everybody who can get a token from the issuer may call coordsvc.
+    # Accepted subjects (sub) of a JWT, in addition to the policy's jwt: callers. A trailing *
+    # matches any text. A lone * is safe only if all of the issuer's users may call.
     #subjects: "system:serviceaccount:shop:orders"
 
     # CA certificates to verify the issuer's HTTPS server with, in PEM format. By default, coordsvc

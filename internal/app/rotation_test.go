@@ -122,7 +122,7 @@ func credentialSources() map[string]credentialSource {
 		"server key":    {probe: servesCaller, settings: serverTLS},
 		"server CA":     {probe: servesCaller, settings: serverTLS + "tls.client-auth=require tls.client-ca-file=@/ca.pem"},
 		"server tokens": {probe: servesCaller, settings: serverTLS + "auth.token-file=@/tokens"},
-		"issuer CA":     {probe: trustsIssuer, settings: serverTLS + "auth.oidc.issuer=HTTPS_URL auth.oidc.audience=app auth.oidc.ca-file=@/ca.pem", isSlow: true},
+		"issuer CA":     {probe: trustsIssuer, settings: serverTLS + "auth.oidc.issuer=HTTPS_URL auth.oidc.audience=app auth.oidc.subjects=app auth.oidc.ca-file=@/ca.pem", isSlow: true},
 	}
 
 	// Whatever can be written in a properties file can also come from a config provider.

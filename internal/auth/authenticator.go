@@ -80,9 +80,15 @@ func New(cfg Config) (*Authenticator, error) {
 	}
 
 	if cfg.OIDC.Issuer != "" {
-		a.jwts, err = a.newVerifier(cfg.OIDC)
+		if a.jwts, err = a.newVerifier(cfg.OIDC); err != nil {
+			return nil, err
+		}
 	}
-	return a, err
+	if cfg.refusesEveryJWT(a.currentPolicy()) {
+		return nil, errNoSubject
+	}
+	a.warnAboutSubjects()
+	return a, nil
 }
 
 // readTokens parses the token file. At startup, a file without tokens is a mistake. Later, it means that somebody has
@@ -97,16 +103,22 @@ func (a *Authenticator) readTokens(content []byte) (*tokens, error) {
 	return read, err
 }
 
-// readPolicy parses the policy file, and logs its warnings. Like readTokens, it lets a reload remove the last rule.
+// readPolicy parses the policy file, and logs its warnings. Like readTokens, it lets a reload remove the last rule, or
+// the last jwt: caller.
 func (a *Authenticator) readPolicy(content []byte) (*policy, error) {
 	warn := func(text string) { a.cfg.Logger.Warn(text, "setting", "auth.policy-file", "file", a.cfg.PolicyFile) }
 	read, err := parsePolicy(content, a.cfg.Clusters)
-	if isReload := a.policy != nil; isReload && errors.Is(err, errNoRule) {
+	isReload := a.policy != nil
+	if isReload && errors.Is(err, errNoRule) {
 		warn("the policy has no rule, so it denies every key; add a rule before the next restart, because coordsvc doesn't start with such a file")
 		return &policy{hideOtherClusters: a.policy.Get().hideOtherClusters}, nil
 	}
 	if err != nil {
 		return nil, err
+	}
+	if isReload && a.cfg.refusesEveryJWT(read) {
+		warn("the policy has no jwt: caller, so every JWT is refused; add such a caller or set auth.oidc.subjects before the next restart, " +
+			"because coordsvc doesn't start if no subject is named")
 	}
 	for _, warning := range read.warnings() {
 		warn(warning)
@@ -220,7 +232,10 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 	}
 	if a.jwts != nil && looksLikeJWT(token) {
 		subject, refusal := a.jwts.subject(ctx, token)
-		return "jwt:" + subject, refusal
+		if refusal != nil {
+			return "", refusal
+		}
+		return jwtPrefix + subject, a.checkSubject(subject)
 	}
 	return "", refuse(Unauthenticated, CauseUnknownToken, "the bearer token is not valid for this service")
 }

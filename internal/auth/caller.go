@@ -42,20 +42,23 @@ type RefusalError struct {
 	Message string
 	// Denied lists the indexes of the call's keys that the policy does not allow.
 	Denied []int
+	// Caller is the name from a valid JWT whose subject is not allowed, for the log.
+	Caller string
 }
 
 // These are the values of RefusalError.Cause.
 const (
-	CauseNoCredentials      = "NO_CREDENTIALS"
-	CauseMalformed          = "MALFORMED_CREDENTIALS"
-	CauseUnknownToken       = "UNKNOWN_TOKEN"
-	CauseExpiredToken       = "EXPIRED_TOKEN"
-	CauseWrongToken         = "TOKEN_NOT_FOR_THIS_SERVICE"
-	CauseIssuerUnreachable  = "ISSUER_UNREACHABLE"
-	CauseCertificateRefused = "CERTIFICATE_NO_LONGER_ACCEPTED"
-	CauseSubjectNotAllowed  = "SUBJECT_NOT_ALLOWED"
-	CauseKeyNotAllowed      = "KEY_NOT_ALLOWED"
-	CauseNoClusterAllowed   = "NO_CLUSTER_ALLOWED"
+	CauseNoCredentials          = "NO_CREDENTIALS"
+	CauseMalformed              = "MALFORMED_CREDENTIALS"
+	CauseUnknownToken           = "UNKNOWN_TOKEN"
+	CauseExpiredToken           = "EXPIRED_TOKEN"
+	CauseWrongToken             = "TOKEN_NOT_FOR_THIS_SERVICE"
+	CauseIssuerUnreachable      = "ISSUER_UNREACHABLE"
+	CauseCertificateRefused     = "CERTIFICATE_NO_LONGER_ACCEPTED"
+	CauseSubjectNotAllowed      = "SUBJECT_NOT_ALLOWED"
+	CauseTokenSubjectNotAllowed = "TOKEN_SUBJECT_NOT_ALLOWED"
+	CauseKeyNotAllowed          = "KEY_NOT_ALLOWED"
+	CauseNoClusterAllowed       = "NO_CLUSTER_ALLOWED"
 )
 
 func (r *RefusalError) Error() string { return r.Message }
@@ -72,4 +75,9 @@ func (p pattern) matches(name string) bool {
 		return strings.HasPrefix(name, prefix)
 	}
 	return name == string(p)
+}
+
+// hasInnerStar reports whether the pattern has a * before its end, which matches only itself.
+func (p pattern) hasInnerStar() bool {
+	return strings.Contains(strings.TrimSuffix(string(p), "*"), "*")
 }

@@ -7,7 +7,8 @@
 //	certificate   The TLS handshake verifies it, and this package compares its names with the allowed
 //	              subjects (subjects.go).
 //	bearer token  A token from the token file (tokens.go), or a JWT from an OIDC issuer (oidc.go,
-//	              keys.go, jwks.go). If both are configured, either kind is accepted.
+//	              keys.go, jwks.go). If both are configured, either kind is accepted. The user must
+//	              have named the subject of a JWT (oidc_subjects.go).
 //
 // Each layer identifies the caller by one or more names, such as cert:orders.example, cert:spiffe://prod.example/orders,
 // token:ci or jwt:8f14e45f. The policy (policy.go) is a file of rules that say which names may look up which keys.

@@ -161,7 +161,7 @@ func (i *issuer) claims(changes map[string]any) map[string]any {
 // startAuthenticator returns an Authenticator that trusts this issuer, and runs it until the test ends.
 func (i *issuer) startAuthenticator(t testing.TB, log io.Writer, times keyTimes) *Authenticator {
 	t.Helper()
-	cfg := Config{OIDC: OIDC{Issuer: i.URL, Audiences: []string{"other", "coordsvc"}, ClockSkew: time.Minute}}
+	cfg := Config{OIDC: OIDC{Issuer: i.URL, Audiences: []string{"other", "coordsvc"}, Subjects: []string{"*"}, ClockSkew: time.Minute}}
 	if i.TLS != nil {
 		cfg.OIDC.CAFile = filepath.Join(t.TempDir(), "ca.crt")
 		require.NoError(t, os.WriteFile(cfg.OIDC.CAFile,

@@ -84,7 +84,7 @@ func TestJWTNeedsAnAllowedTypeAndExactlyOneMatchingKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			provider.Publish(c.publish)
-			a, err := New(Config{OIDC: OIDC{Issuer: provider.URL, Audiences: []string{"coordsvc"}}})
+			a, err := New(Config{OIDC: OIDC{Issuer: provider.URL, Audiences: []string{"coordsvc"}, Subjects: []string{"*"}}})
 			require.NoError(t, err)
 			ctx, stop := context.WithCancel(t.Context())
 			ended := make(chan struct{})

@@ -119,7 +119,7 @@ func TestShutdownNeitherBlamesTheIssuerNorLeavesCallsWaiting(t *testing.T) {
 // offlineAuthenticator returns an Authenticator that cannot reach its issuer. Give it keys with finishFetch.
 func offlineAuthenticator(t *testing.T) *Authenticator {
 	t.Helper()
-	a := authenticatorOf(t, Config{OIDC: OIDC{Issuer: "https://localhost", Audiences: []string{"coordsvc"}}})
+	a := authenticatorOf(t, Config{OIDC: OIDC{Issuer: "https://localhost", Audiences: []string{"coordsvc"}, Subjects: []string{"*"}}})
 	a.jwts.keys.lookupHost = dnstest.Dead
 	return a
 }

@@ -259,7 +259,7 @@ func stringList(name string, addEntry func(string) error) func(ast.Node) error {
 }
 
 // callerKinds lists the prefixes that a caller's name can begin with.
-var callerKinds = []string{"token:", "jwt:", "cert:"}
+var callerKinds = []string{"token:", jwtPrefix, "cert:"}
 
 // parseCaller parses an entry in a rule's list of callers. The name after the prefix "cert:" has the same syntax as an
 // entry of the setting auth.allowed-subjects, except that it may also be just *, which matches every name in a

@@ -18,7 +18,7 @@ func (p *policy) warnings() []string {
 			}
 		}
 		for _, caller := range r.callers {
-			if strings.Contains(strings.TrimSuffix(string(caller), "*"), "*") {
+			if caller.hasInnerStar() {
 				found = append(found, fmt.Sprintf("rule %d: the * inside the caller %s is not a wildcard; only a trailing * matches any text",
 					i+1, clip(string(caller))))
 			}

@@ -29,6 +29,7 @@ func TestLoadRejectsIncompleteServerTLSAndAuthSettings(t *testing.T) {
 		"subjects without client auth":  {args: append([]string{"--auth-allowed-subjects=a"}, tlsOn...), says: []string{"auth.allowed-subjects (flag --auth-allowed-subjects): is set, but clients are not asked"}},
 		"issuer without an audience":    {args: []string{"--auth-oidc-issuer=https://login.example"}, says: []string{"auth.oidc.issuer (flag --auth-oidc-issuer): needs auth.oidc.audience"}},
 		"audience alone":                {args: []string{"--auth-oidc-audience=a"}, says: []string{"auth.oidc.audience (flag --auth-oidc-audience): is set without"}},
+		"subjects alone":                {args: []string{"--auth-oidc-subjects=a"}, says: []string{"auth.oidc.subjects (flag --auth-oidc-subjects): is set without"}},
 		"issuer's CA alone":             {args: []string{"--auth-oidc-ca-file=a"}, says: []string{"auth.oidc.ca-file"}},
 		"policy without authentication": {args: []string{"--auth-policy-file=p"}, says: []string{"auth.policy-file (flag --auth-policy-file): is set, but callers are not authenticated"}},
 		"invalid client-auth value":     {args: []string{"--tls-client-auth=maybe"}, says: []string{`"maybe" is not one of off, require`}},

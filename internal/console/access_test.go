@@ -86,7 +86,7 @@ func TestAuthorizationHeaderIsUsedIfTheCookieIsInvalid(t *testing.T) {
 func TestUserCanSignInWithALargeJWT(t *testing.T) {
 	issuer := oidctest.Start(t)
 	c := startAsOnCall(t, func(cfg *server.Config) {
-		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}}
+		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}, Subjects: []string{"oncall"}}
 	}).anonymous()
 	token := func(life time.Duration) string {
 		return issuer.Sign(t, map[string]any{
@@ -95,6 +95,26 @@ func TestUserCanSignInWithALargeJWT(t *testing.T) {
 	}
 	c.withCookies(c.post("sign-in", url.Values{"token": {token(time.Hour)}})).get("brokers").requireText(t, http.StatusOK, "jwt:oncall")
 	c.with("Cookie", "coordsvc-token-0="+token(-time.Hour)).get("brokers").requireText(t, http.StatusUnauthorized, "Your token has expired", "Sign in")
+}
+
+func TestConsoleRefusesAnUnnamedSubjectAndShowsItAsText(t *testing.T) {
+	const subject = "<script>stranger</script>"
+	issuer := oidctest.Start(t)
+	c := startAsOnCall(t, func(cfg *server.Config) {
+		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}, Subjects: []string{"oncall"}}
+	}).anonymous()
+	token := issuer.Sign(t, map[string]any{"iss": issuer.URL, "aud": "coordsvc", "sub": subject, "exp": time.Now().Add(time.Hour).Unix()}, nil)
+
+	for _, page := range []reply{
+		c.post("sign-in", url.Values{"token": {token}}),
+		c.with("Cookie", "coordsvc-token-0="+token).get("brokers"),
+		c.with("Authorization", "Bearer "+token).get("/console"),
+	} {
+		page.requireText(t, http.StatusForbidden, "You are not allowed to use this service", subject, "auth.oidc.subjects", "Sign in")
+		require.NotContains(t, page.html, subject)
+		require.NotContains(t, page.html, "prod-eu")
+		require.Empty(t, page.cookies)
+	}
 }
 
 func TestConsoleHidesForbiddenGroupsAndSuggestsARuleToAllowThem(t *testing.T) {

@@ -23,11 +23,12 @@ import (
 // failureHeadlines holds the headlines of error pages. page.failure tries three keys for an error, in this order: the
 // "cause" in the metadata of its ErrorInfo, the reason in its ErrorInfo, and its gRPC code.
 var failureHeadlines = map[string]string{
-	auth.CauseNoCredentials:      "Sign in",
-	auth.CauseExpiredToken:       "Your token has expired",
-	auth.CauseCertificateRefused: "coordsvc does not accept your certificate",
-	auth.CauseSubjectNotAllowed:  "coordsvc does not accept your certificate",
-	auth.CauseIssuerUnreachable:  "coordsvc cannot check your token now",
+	auth.CauseNoCredentials:          "Sign in",
+	auth.CauseExpiredToken:           "Your token has expired",
+	auth.CauseCertificateRefused:     "coordsvc does not accept your certificate",
+	auth.CauseSubjectNotAllowed:      "coordsvc does not accept your certificate",
+	auth.CauseTokenSubjectNotAllowed: "You are not allowed to use this service",
+	auth.CauseIssuerUnreachable:      "coordsvc cannot check your token now",
 
 	"OVERLOADED":           "coordsvc is overloaded",
 	"REQUEST_TOO_LARGE":    "The list is too large",
