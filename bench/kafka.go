@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -23,7 +24,7 @@ type setup struct {
 var (
 	batchedKafka = setup{release: "4.4.0", batched: true}
 	aclKafka     = setup{release: "4.4.0", batched: true, authorizer: true}
-	perKeyKafka  = setup{release: "2.4.1"}
+	perKeyKafka  = setup{release: "2.8.2"}
 )
 
 // jvmOfKafka holds the JVM settings of Kafka's own start scripts (kafka-run-class.sh, kafka-server-start.sh). These
@@ -40,13 +41,21 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 		properties["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 		properties["super.users"] = "User:ANONYMOUS"
 	}
-	k, err := kafkatest.Launch(ctx, kafkatest.Options{Version: s.release, Brokers: brokersOfRows, JVMArgs: jvmOfKafka, Properties: properties})
+	distant := &relays{to: map[string]net.Listener{}}
+	k, err := kafkatest.Launch(ctx, kafkatest.Options{
+		Version: s.release, Brokers: brokersOfRows, JVMArgs: jvmOfKafka, Properties: properties,
+		Listeners: []kafkatest.Listener{{Name: distantListener, Protocol: "PLAINTEXT"}}, Edit: distant.advertise,
+	})
 	if err != nil {
+		distant.close()
 		return nil, err
 	}
 	c := &cluster{
 		name: fmt.Sprintf("%d brokers of Apache Kafka %s", brokersOfRows, s.release), bootstrap: k.Bootstrap(), batched: s.batched,
-		stop: func() { k.Close() },
+		stop: func() {
+			k.Close()
+			distant.close()
+		},
 	}
 	if s.authorizer {
 		c.name += " with an authorizer"
@@ -61,7 +70,10 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 		if len(c.pids) != brokersOfRows {
 			return fmt.Errorf("found %d JVMs of %d brokers", len(c.pids), brokersOfRows)
 		}
-		c.keyset, err = newKeyset(keysOfRows, rawOracle{k.Broker(1).Addr(), s.batched})
+		if c.keyset, err = newKeyset(keysOfRows, rawOracle{k.Broker(1).Addr(), s.batched}); err != nil {
+			return err
+		}
+		c.distant, err = distant.distantView(c, k)
 		return err
 	}()
 	if err != nil {
@@ -108,6 +120,7 @@ func stubCluster(brokers int, options stubOptions, keys int) (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{name: fmt.Sprintf("%d stub brokers", brokers), bootstrap: s.bootstrap(), batched: !options.perKey, stop: s.close}
+	c.distant = c // only a smoke run uses this
 	if options.perKey {
 		c.name += " of one key a request"
 	}

@@ -57,6 +57,7 @@ type cluster struct {
 	batched   bool  // the brokers accept several keys per request
 	pids      []int // the brokers' process IDs; empty for stubs, which run in this process
 	keyset    *keyset
+	distant   *cluster // the same brokers behind relays, see relay.go
 	stop      func()
 }
 

@@ -19,7 +19,7 @@ func (b *bench) lookups(ctx context.Context) error {
 	if err := b.onKafka(ctx, aclKafka, b.mainLoads("ACLs")); err != nil {
 		return err
 	}
-	if err := b.onKafka(ctx, perKeyKafka, b.mainLoads("old Kafka")); err != nil {
+	if err := b.onKafka(ctx, perKeyKafka, b.mainLoads("old Kafka"), b.distantOldKafka); err != nil {
 		return err
 	}
 	for _, trip := range []time.Duration{time.Millisecond, 5 * time.Millisecond} {
@@ -115,6 +115,10 @@ func (b *bench) mainLoads(kind string) func(*cluster) error {
 		}
 		return b.compareWithKadm("10,000 keys, "+kind, c, b.load(1, 10_000), func(set *contenderSet) { set.direct("direct kadm", 1, true) })
 	}
+}
+
+func (b *bench) distantOldKafka(c *cluster) error {
+	return b.compareWithKadm("64 callers, distant old Kafka", c.distant, b.load(64, 1), nil)
 }
 
 // distant measures 64 callers against stub brokers that simulate the given round-trip time.
