@@ -16,6 +16,8 @@ const (
 	delayPerKey  = 50 * time.Microsecond // how much one more key delays the average response of a batch
 	maxBatchTime = 50 * time.Millisecond // a slow broker gets only the keys that it answers in this time, or in a round trip
 	freeTurns    = 3                     // this many batches may be in flight before the next waits for its turn
+	// keysPerFreeConnection keeps the batch on the last free connection small, so that uneven batches even out.
+	keysPerFreeConnection = 16
 )
 
 // takesOneKey reports whether the broker needs a request for each key.
@@ -40,10 +42,9 @@ func (p *pending) takeTurn(from *line, lease *pool.Lease) int {
 	p.nextTurn = time.Now().Add(p.turn)
 
 	pace := max(1, lease.Pace())
-	keys := max(minKeys, (from.queued+p.inFlight+connections-1)/connections)
-	if p.activeBatches() < connections { // the last free connection takes only its share, which evens out the batches
-		keys = max(keys, min(p.fullTurn(), int(2*p.turn/pace))) // a slow broker fills a turn with fewer keys
-	}
-	answerable := max(2, int(max(maxBatchTime, lease.Latency())/pace)) // it takes two responses to measure the pace again
-	return min(keys, answerable, p.f.cfg.PipelineWindow)
+	share := (from.queued + p.inFlight + connections - 1) / connections
+	free := connections - p.activeBatches() + 1
+	full := min(p.fullTurn(), int(2*p.turn/pace), free*keysPerFreeConnection) // a slow broker fills a turn with fewer keys
+	answerable := max(2, int(max(maxBatchTime, lease.Latency())/pace))        // it takes two responses to measure the pace again
+	return min(max(minKeys, share, full), answerable, p.f.cfg.PipelineWindow)
 }
