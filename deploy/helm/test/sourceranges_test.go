@@ -117,13 +117,13 @@ func TestInstallNotesNameTheSourceRangesThatAListLacks(t *testing.T) {
 			t.Run(name+"/"+login, func(t *testing.T) {
 				t.Parallel()
 				text := notes(t, plainWith(t, twoRanges, logins[login].values, "networkPolicy: {httpFrom: "+rest.json+"}")...)
-				require.NotContains(t, text, "networkPolicy.grpcFrom doesn't name")
+				require.NotContains(t, text, "networkPolicy.grpcFrom doesn't list")
 
 				missing := slices.DeleteFunc([]string{rangeV4, rangeV6}, func(r string) bool { return slices.Contains(rest.named, r) })
 				if rest.json == "[]" || len(missing) == 0 {
-					require.NotContains(t, text, "networkPolicy.httpFrom doesn't name")
+					require.NotContains(t, text, "networkPolicy.httpFrom doesn't list")
 				} else {
-					require.Contains(t, text, "networkPolicy.httpFrom doesn't name "+strings.Join(missing, ", ")+" of")
+					require.Contains(t, text, "networkPolicy.httpFrom doesn't list "+strings.Join(missing, ", ")+" from")
 				}
 			})
 		}
