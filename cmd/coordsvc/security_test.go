@@ -53,10 +53,11 @@ func TestCommandsAcceptAnIssuerWithoutSubjectsBecauseOnlyTheServiceNeedsThem(t *
 	require.Zero(t, got.code, got.err)
 }
 
-func TestConfigWarnsAboutAStarInsideASubject(t *testing.T) {
+func TestConfigWarnsAboutSubjectsThatProbablyMatchNobody(t *testing.T) {
 	got := commandLine{args: []string{
-		"config", "--kafka-brokers=127.0.0.1:1", "--auth-oidc-issuer=https://127.0.0.1:1", "--auth-oidc-audience=a", "--auth-oidc-subjects=repo:*:main",
+		"config", "--kafka-brokers=127.0.0.1:1", "--auth-oidc-issuer=https://127.0.0.1:1", "--auth-oidc-audience=a", "--auth-oidc-subjects=repo:*:main,jwt:ann",
 	}}.run(t)
 	require.Zero(t, got.code, got.err)
 	require.Contains(t, got.err, `warning: auth.oidc.subjects: the * inside the subject "repo:*:main" is not a wildcard`)
+	require.Contains(t, got.err, `warning: auth.oidc.subjects: the subject "jwt:ann" begins with jwt:`)
 }

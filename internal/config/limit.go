@@ -154,6 +154,9 @@ func subjectPatterns() Limit {
 			return errors.New("commas separate the entries, so the lone * would accept every subject; " +
 				"if you want that, write only *, and if a subject contains a comma, write the setting as a JSON list")
 		}
+		if strings.Contains(strings.Join(entries, ","), `["`) {
+			return errors.New("a JSON list must be valid and hold all entries, so don't repeat the flag beside it")
+		}
 		return nil
 	}}
 }

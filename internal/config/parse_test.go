@@ -197,4 +197,7 @@ func TestSubjectsKeepTheirPunctuationInEverySourceAndWhenTheyAreSaved(t *testing
 func TestACommaInASubjectNeverMakesTheServiceAcceptEverySubject(t *testing.T) {
 	_, err := Load(Sources{Flags: parseFlags(t, "--auth-oidc-subjects=O=Shop,*")})
 	require.ErrorContains(t, err, "the lone * would accept every subject")
+
+	_, err = Load(Sources{Flags: parseFlags(t, `--auth-oidc-subjects=["O=Shop,ann"]`, "--auth-oidc-subjects=bob")})
+	require.ErrorContains(t, err, "don't repeat the flag")
 }
