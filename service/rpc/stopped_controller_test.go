@@ -1,12 +1,15 @@
 package rpc
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -133,14 +136,38 @@ func TestOkToStopWaitsForTheOtherControllersOnlyBeforeAVoterMayStop(t *testing.T
 	}
 }
 
-func TestControllersHostPassesOnlyIfEveryBrokerCanStopWhateverElseIsNamed(t *testing.T) {
+func TestControllersHostIsRefusedBesideAnotherNode(t *testing.T) {
+	type request = coordsvcv1.OkToStopRequest
+	for name, req := range map[string]*request{
+		"a broker's id":           {NodeIds: []int32{1}},
+		"a broker's host":         {Hosts: []string{"broker-1"}},
+		"a broker's port":         {Hosts: []string{"broker-1:9092"}},
+		"a rack":                  {Racks: []string{"a"}},
+		"another controller's id": {NodeIds: []int32{9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := fetchingQuorum{voters: []int32{5, 6, 7, 8, 9}}.link(t).service(t)
+				hosts := req.GetHosts()
+
+				req.Hosts = append(slices.Clone(hosts), "controller-8")
+				_, err := invoke(t.Context(), s, req, (*CoordinatorService).OkToStop)
+				require.Equal(t, codes.InvalidArgument, status.Code(err))
+				require.ErrorContains(t, err, "by their ids, or as host:port")
+
+				req.Hosts = append(slices.Clone(hosts), "controller-8:9093")
+				resp, err := invoke(t.Context(), s, req, (*CoordinatorService).OkToStop)
+				require.NoError(t, err)
+				require.Empty(t, resp.GetReasons(), "the advice helps")
+			})
+		})
+	}
+}
+
+func TestControllersHostPassesOnlyIfEveryBrokerCanStop(t *testing.T) {
 	type request = coordsvcv1.OkToStopRequest
 	others := map[string]*request{
 		"nothing":           {},
-		"a broker's id":     {NodeIds: []int32{1}},
-		"a broker's host":   {Hosts: []string{"broker-1"}},
-		"a broker's port":   {Hosts: []string{"broker-1:9092"}},
-		"a rack":            {Racks: []string{"a"}},
 		"the controller id": {NodeIds: []int32{8}},
 	}
 	onlyReplica := []democluster.Topic{{Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}
@@ -162,7 +189,9 @@ func TestControllersHostPassesOnlyIfEveryBrokerCanStopWhateverElseIsNamed(t *tes
 				require.Len(t, blocked.GetSummary().GetSuggestions(), 1)
 
 				req.IgnoreTopics = blocked.GetSummary().GetSuggestions()[0].GetValues()
-				require.Empty(t, check(onlyReplica).GetReasons(), "the suggested exception helps")
+				excepted := check(onlyReplica)
+				require.Empty(t, excepted.GetReasons(), "the suggested exception helps")
+				require.Equal(t, `topic "scratch"`, excepted.GetIgnored().GetSummary())
 			})
 		})
 	}

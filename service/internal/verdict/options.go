@@ -27,7 +27,8 @@ type Options struct {
 	ByRack bool
 	// ByHost reports that the caller named a whole machine, which is a host without a port.
 	ByHost bool
-	// MayShareHost lists the brokers that may go down with a named host, although they advertise another name.
+	// MayShareHost lists the brokers that may go down with a named host, although they advertise another name. Only
+	// the controller on that host may be among the nodes to stop.
 	MayShareHost []int32
 	// MaySee reports whether the caller may see the name of a user topic. Nil allows all names.
 	MaySee func(topic string) bool
@@ -155,7 +156,7 @@ func (j *Judge) maySee(topic string) bool {
 // Ignored lists what the --ignore flags have excluded from a verdict.
 type Ignored struct {
 	// Topics are the topics that the check skipped because of --ignore-topic. For ok-to-stop, only topics with a replica on
-	// a stopping broker are listed. For is-whole, the list covers the entire cluster.
+	// a broker that will or may stop are listed. For is-whole, the list covers the entire cluster.
 	Topics  TopicList
 	Brokers []int32
 	Quorum  bool

@@ -106,6 +106,10 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 		"a broker is silent":           {judge(controller, byHost, dedicated, broker3IsSilent), Wait, "HOST_MAY_HAVE_BROKER", true},
 	})
 
+	excepted := judge(controller, byHost, dedicated, onlyReplica, lagging, ignoreTopics("a", "b"))
+	require.Contains(t, excepted.Message, `this check ignored topics "a" and "b"`)
+	require.Equal(t, 2, excepted.Ignored.Topics.Count, "a topic counts once, although several brokers have it")
+
 	denied := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync))
 	require.Equal(t, Unknown, denied.Verdict, "a config that coordsvc can't read is no fault of Kafka")
 	require.Contains(t, denied.Summary().Headline, "cannot tell")

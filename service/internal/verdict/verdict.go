@@ -157,6 +157,10 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	}
 
 	s := j.newStop(nodes, false)
+	if j.MayShareHost != nil && j.IgnoreTopics != nil { // the verdict relies on the exceptions for those brokers' topics
+		s.Ignored.Topics = j.newStop(j.MayShareHost, false).Ignored.Topics
+	}
+
 	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
 	for _, node := range j.MayShareHost {
 		r := j.newStop([]int32{node}, false).report(stopRules)
