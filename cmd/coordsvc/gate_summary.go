@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/remote"
 )
 
 // printSummary prints the result of ok-to-stop or is-whole for the terminal. The text has a headline, a list of effects,
@@ -25,14 +24,14 @@ func printSummary(w io.Writer, a gateAnswer) {
 		notes = append(notes, lastResortText(last))
 	}
 	// List what the --ignore-* flags excluded. The summary of a check that passed already has this list.
-	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !remote.HasPassed(a) {
+	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !hasPassed(a) {
 		notes = append(notes, "Ignored: "+ignored+".")
 	}
 	for _, warning := range a.GetWarnings() {
 		notes = append(notes, "Warning: "+warning)
 	}
 
-	if notes != nil && !remote.HasPassed(a) {
+	if notes != nil && !hasPassed(a) {
 		printf(w, "\n")
 	}
 	for _, note := range notes {

@@ -22,11 +22,7 @@ import (
 
 func (n network) fakeServer(t *testing.T, handle http.HandlerFunc) string {
 	t.Helper()
-	likeTheService := func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Coordsvc-Strict", "all")
-		handle(w, r)
-	}
-	server := &httptest.Server{Listener: n.listen(t), Config: &http.Server{Handler: http.HandlerFunc(likeTheService)}}
+	server := &httptest.Server{Listener: n.listen(t), Config: &http.Server{Handler: handle}}
 	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL

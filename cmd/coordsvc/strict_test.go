@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"html"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -35,10 +34,6 @@ func TestChecksAreStrictUnlessTheCallerSaysOtherwise(t *testing.T) {
 			require.NotContains(t, strict, good)
 			_, lenient := n.get(t, s.url+path+"&strict=false")
 			require.Contains(t, lenient, good)
-
-			response := httptest.NewRecorder()
-			n.proxyTo(t, s.url).ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
-			require.Equal(t, "all", response.Header().Get("Coordsvc-Strict"), "without it, the commands refuse a strict pass")
 		}
 	})
 }
@@ -66,40 +61,22 @@ func TestChecksFailIfTheServiceDoesNotKnowStrict(t *testing.T) {
 	})
 }
 
-func TestStrictChecksPassOnlyIfTheServiceSaysThatItIsStrict(t *testing.T) {
+// A proxy may pass on only the response headers that it knows, so the result must depend on the body alone.
+func TestChecksNeedNoResponseHeader(t *testing.T) {
 	t.Parallel()
-	const gap = `"notChecked":[{"kind":"PARTITION_COUNT","missingAcl":{"operation":"DESCRIBE"}}]`
-
 	simulate(t, func(t *testing.T, n network) {
 		for _, c := range []struct {
-			command, fields           string
-			withHeader, withoutHeader int
+			command, body string
+			code          int
 		}{
-			{"ok-to-stop 2", `"verdict":"SAFE"`, exitOK, exitUsage},
-			{"ok-to-stop 2", `"verdict":"SAFE",` + gap, exitOK, exitUsage},
-			{"ok-to-stop 2 --no-strict", `"verdict":"SAFE",` + gap, exitOK, exitOK},
-			{"ok-to-stop 2", `"verdict":"NOT_SAFE"`, exitFailed, exitFailed},
-			{"is-whole", `"whole":true`, exitOK, exitUsage},
-			{"is-whole", `"whole":true,` + gap, exitOK, exitUsage},
-			{"is-whole --no-strict", `"whole":true,` + gap, exitOK, exitOK},
-			{"is-whole", gap, exitFailed, exitFailed},
+			{"ok-to-stop 2", `{"verdict":"SAFE"}`, exitOK},
+			{"ok-to-stop 2", `{"verdict":"NOT_SAFE"}`, exitFailed},
+			{"is-whole", `{"whole":true}`, exitOK},
+			{"is-whole", `{"whole":false}`, exitFailed},
 		} {
-			current := n.serverRespondingWith(t, http.StatusOK, "{"+c.fields+"}")
-			old := n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
-				w.Header().Del("Coordsvc-Strict")
-				fmt.Fprint(w, "{"+c.fields+"}")
-			})
-
-			for server, code := range map[string]int{current: c.withHeader, old: c.withoutHeader} {
-				for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
-					got := commandLine{network: n, args: strings.Fields(c.command + " --server=" + server + " " + flags)}.run(t)
-					require.Equal(t, code, got.code, "%s %s with %s: %v", c.command, flags, c.fields, got)
-					if code == exitUsage {
-						require.Contains(t, got.err, "is too old for a strict check")
-						require.Empty(t, got.out, "a script must not read SAFE")
-					}
-				}
-			}
+			server := n.serverRespondingWith(t, http.StatusOK, c.body)
+			got := n.coordsvc(t, strings.Fields(c.command+" --server="+server)...)
+			require.Equal(t, c.code, got.code, "%s with %s: %v", c.command, c.body, got)
 		}
 	})
 }

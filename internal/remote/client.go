@@ -89,7 +89,7 @@ func (c *Client) call(ctx context.Context, method, path string, req, resp proto.
 
 	if response.StatusCode == http.StatusOK && decode(body, resp) == nil {
 		c.answered.Store(true)
-		return c.checkStrictness(req, resp, response.Header)
+		return nil
 	}
 	if refused := statusIn(body); refused != nil {
 		return c.serviceError(ctx, path, req, refused)

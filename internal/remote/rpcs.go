@@ -36,12 +36,12 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
 }
 
-// OkToStop calls the RPC of that name. It fails if the service says SAFE after a check that was less strict than requested.
+// OkToStop calls the RPC of that name.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	return get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
 }
 
-// IsWhole calls the RPC of that name. Like OkToStop, it fails if the check passed but was less strict than requested.
+// IsWhole calls the RPC of that name.
 func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
 	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
 }
