@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 // The tests in this file try all combinations of the sources that can name a target. There are two clusters, a and b. Each
 // has the brokers NAME:1 and the service http://NAME. A place is "brokers a", "service b" or "name a".
+// Behind a tunnel, both clusters have the brokers k:1, and only the proxy or the address map tells them apart.
 
 // A mention is one way for a source to name a target, or to name none.
 type mention struct {
@@ -26,17 +28,18 @@ type mention struct {
 type combination struct {
 	deciding, clusterFlag, commandConfig   mention
 	server, brokers, cluster, propertiesIn mention // the variables
+	routeFlag, route                       mention // the flag and the variable for the proxy or the address map
 	file                                   mention
 	fileNamedBy                            Source
 }
 
 func (c *combination) String() string {
-	flags := strings.Fields(c.deciding.flag + " " + c.clusterFlag.flag + " " + c.commandConfig.flag)
+	flags := strings.Fields(c.deciding.flag + " " + c.clusterFlag.flag + " " + c.commandConfig.flag + " " + c.routeFlag.flag)
 	return fmt.Sprintf("flags %s, variables %s, file %q named by %s", flags, c.environ(), c.file.file, c.fileNamedBy)
 }
 
 func (c *combination) environ() []string {
-	return strings.Fields(c.server.variable + " " + c.brokers.variable + " " + c.cluster.variable + " " + c.propertiesIn.variable)
+	return strings.Fields(c.server.variable + " " + c.brokers.variable + " " + c.cluster.variable + " " + c.propertiesIn.variable + " " + c.route.variable)
 }
 
 // binding returns the sources that must agree. A flag replaces the variable of the same setting.
@@ -105,6 +108,39 @@ func allCombinations(t *testing.T) []combination {
 		mention{flag: "--command-config=b", places: brokersB})
 }
 
+// tunnelCombinations returns the combinations in which only the route tells the clusters apart. setting is proxy or
+// address-map, and prefix precedes the host:port in its value.
+func tunnelCombinations(t *testing.T, setting, prefix string) []combination {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	writeAt(t, "k", "bootstrap.servers=k:1")
+	brokersA, brokersB := []string{"brokers a"}, []string{"brokers b"}
+	fill := strings.NewReplacer("$a", setting+": '"+prefix+"a:1'", "$b", setting+": '"+prefix+"b:1'", "$k", "brokers: 'k:1'").Replace
+	route := find(table, "kafka."+setting)
+
+	all := vary(make([]combination, 1), func(c *combination) *mention { return &c.file },
+		mention{file: fill("kafka: {$k}")},
+		mention{file: fill("kafka: {$k, proxy: ''}")}, // as the chart writes it beside configFrom.kafkaProxy
+		mention{file: fill("kafka: {$k, $a}"), places: brokersA},
+		mention{file: fill("kafka: {$a}\nclusters: {a: {$k}}"), places: brokersA},
+		mention{file: fill("clusters: {a: {$k, $a}}"), places: brokersA},
+		mention{file: fill("clusters: {a: {$k, $a}, b: {$k, $b}}\ncluster: a"), places: brokersA, name: "a"},
+		mention{file: fill("kafka: {$a}\nclusters: {a: {$k}, b: {$k, $b}}\ncluster: a"), places: brokersA, name: "a"},
+		mention{file: fill("kafka: {$k, $b}\nclusters: {a: {$k, $a}}\ncluster: a"), places: brokersA, name: "a"})
+	all = vary(all, func(c *combination) *Source { return &c.fileNamedBy }, SourceFlag, SourceEnv, SourceFile)
+	all = vary(all, func(c *combination) *mention { return &c.brokers }, mention{}, mention{variable: "COORDSVC_KAFKA_BROKERS=k:1"})
+	all = vary(all, func(c *combination) *mention { return &c.commandConfig }, mention{}, mention{flag: "--command-config=k"})
+	all = vary(all, func(c *combination) *mention { return &c.cluster }, mention{},
+		mention{variable: "COORDSVC_CLUSTER=A", name: "a"},
+		mention{variable: "COORDSVC_CLUSTER=b", name: "b"})
+	all = vary(all, func(c *combination) *mention { return &c.clusterFlag }, mention{}, mention{flag: "--cluster=a"})
+	all = vary(all, func(c *combination) *mention { return &c.routeFlag }, mention{}, mention{flag: "--" + route.Flag() + "=" + prefix + "c:1"})
+	return vary(all, func(c *combination) *mention { return &c.route }, mention{},
+		mention{variable: route.Env() + "="},
+		mention{variable: route.Env() + "=" + prefix + "A:1", places: brokersA},
+		mention{variable: route.Env() + "=" + prefix + "b:1", places: brokersB})
+}
+
 // sample returns every seventh combination, or all of them in a full run. No source has a multiple of seven choices, so
 // each choice occurs.
 func sample(all []combination) (some []combination) {
@@ -142,7 +178,7 @@ func (l *loader) sources(c *combination) Sources {
 	case SourceDefault, SourceProperties, SourceFile:
 	}
 
-	line := c.commandConfig.flag
+	line := c.commandConfig.flag + " " + c.routeFlag.flag
 	for flag := range strings.FieldsSeq(c.deciding.flag + " " + c.clusterFlag.flag) {
 		if name, value, _ := strings.Cut(flag[2:], "="); find(terminalTable, name) != nil {
 			sources.TerminalFlags[name] = value
@@ -177,7 +213,17 @@ func (l *loader) choose(c *combination) (place, name string, err error) {
 	if cluster == nil || cluster.Cluster != "" && c.commandConfig.flag != "" { // the commands refuse that flag for a named cluster
 		return "", name, nil
 	}
-	return "brokers " + strings.ToLower(cluster.Kafka.Brokers[0][:1]), name, nil
+	return placeOf(cluster), name, nil
+}
+
+// placeOf returns the place of the first host that a command would dial for the cluster.
+func placeOf(cluster *Loaded) string {
+	dialed := cluster.Kafka.Brokers[0]
+	dialed = cmp.Or(cluster.Kafka.Targets()[dialed], dialed)
+	if proxy := cluster.Kafka.ProxyURL(); proxy != nil {
+		dialed = proxy.Host
+	}
+	return "brokers " + strings.ToLower(dialed[:1])
 }
 
 // agrees reports whether the source has nothing against a place and the name of a cluster there.
@@ -228,6 +274,82 @@ func TestCommandWorksIfTheSourcesAgree(t *testing.T) {
 	}
 }
 
+func TestCommandTakesTheRouteOfTheNamedFile(t *testing.T) {
+	for setting, prefix := range map[string]string{"proxy": "", "address-map": "k:1="} {
+		l := newLoader(t)
+		for _, c := range sample(tunnelCombinations(t, setting, prefix)) {
+			place, _, err := l.choose(&c)
+
+			hasFlag := c.routeFlag.flag != ""
+			isBound := c.fileNamedBy != SourceFile && c.file.places != nil
+			switch {
+			case place == "":
+			case hasFlag:
+				require.Equal(t, "brokers c", place, &c)
+			case isBound:
+				require.Equal(t, "brokers a", place, &c)
+			case c.file.places == nil && c.route.places != nil:
+				require.Equal(t, c.route.places[0], place, &c)
+			}
+
+			// Brokers from another source, or a second name, can be a conflict of their own.
+			mayConflict := c.brokers.variable+c.commandConfig.flag != "" || c.cluster.name == "b"
+			hasOwnRoute := strings.Contains(c.file.file, "clusters: {a: {brokers: 'k:1', ")
+			isReplaced := isBound && !hasFlag && !hasOwnRoute && !c.route.agrees("brokers a", "")
+			if !mayConflict && !isReplaced {
+				require.NoError(t, err, &c)
+			}
+
+			if c.fileNamedBy != SourceFile {
+				sources := l.sources(&c)
+				sources.Listens = true
+				_, err = Load(sources)
+				require.NoError(t, err, "serve with %s", &c)
+			}
+		}
+	}
+}
+
+func TestVariableMayRepeatOrExtendTheRouteOfTheNamedFile(t *testing.T) {
+	const proxy, addresses = "COORDSVC_KAFKA_PROXY=", "COORDSVC_KAFKA_ADDRESS_MAP="
+	file := writeFile(t, "kafka: {brokers: 'k:1', proxy: 'bastion:1080', address-map: ['k:1=a:1', 'k:2=a:2']}")
+
+	for variable, isAccepted := range map[string]bool{
+		proxy + "socks5h://Bastion:1080/":         true,
+		proxy + "socks5://me:secret@bastion:1080": true,
+		proxy + "socks5://me:secret@bastion:1081": false,
+		addresses + "K:2 = A:2, k:1=a:1":          true,
+		addresses + `["k:1=a:1", "k:2=a:2"]`:      true,
+		addresses + "k:1=a:1,k:2=a:2,k:3=a:3":     true,
+		addresses + "k:1=a:1":                     false,
+		addresses + "k:1=a:2,k:2=a:1":             false,
+	} {
+		loaded, err := Load(Sources{File: file, Environ: []string{variable}})
+		require.NoError(t, err, variable)
+
+		_, err = loaded.Terminal()
+		require.Equal(t, isAccepted, err == nil, "%s: %v", variable, err)
+		require.NotContains(t, fmt.Sprint(err), "secret")
+	}
+}
+
+func TestAnotherServerKeepsOnlyTheClusterOfANamedFile(t *testing.T) {
+	l := newLoader(t)
+	file := mention{file: "{server: 'https://a', cluster: a, token: secret, ca-file: ca, cert-file: cert, key-file: key, allow-plain-token: true}"}
+
+	for namedBy, want := range map[Source]string{SourceFlag: "a", SourceEnv: "a", SourceFile: ""} {
+		sources := l.sources(&combination{file: file, fileNamedBy: namedBy, deciding: mention{flag: "--server=http://localhost:1"}})
+		sources.Personal = true
+		loaded, err := Load(sources)
+		require.NoError(t, err)
+
+		got, err := loaded.Terminal()
+		require.NoError(t, err)
+		require.Equal(t, want, got.Cluster.Value, namedBy)
+		require.Equal(t, &Terminal{Server: got.Server, Cluster: got.Cluster}, got, namedBy)
+	}
+}
+
 func TestErrorDoesNotOfferAServiceBesideTheFlagForAPropertiesFile(t *testing.T) {
 	l := newLoader(t)
 	refused := 0
@@ -250,16 +372,19 @@ func TestFlagDecidesTheTarget(t *testing.T) {
 		if c.fileNamedBy == SourceEnv || isService && c.commandConfig.flag != "" {
 			continue // these add nothing, or contradict the flag on the command line
 		}
-		selectsTwoNames := c.fileNamedBy == SourceFlag && c.cluster.name == "b" && c.file.name == "a" && !strings.Contains(c.file.file, "server")
+		selectsTwoNames := c.fileNamedBy == SourceFlag && c.cluster.name == "b" && c.file.name == "a"
 
-		place, _, err := l.choose(&c)
+		place, name, err := l.choose(&c)
 		if isService && selectsTwoNames { // --server doesn't say which of the service's clusters is meant
 			require.ErrorContains(t, err, "choose with --cluster", &c)
 			c.clusterFlag.flag = "--cluster=a"
-			place, _, err = l.choose(&c)
+			place, name, err = l.choose(&c)
 		}
 		require.NoError(t, err, &c)
 		require.Equal(t, c.deciding.places[0], place, &c)
+		if isService && c.fileNamedBy == SourceFlag && c.file.name != "" {
+			require.Equal(t, c.file.name, name, &c)
+		}
 	}
 }
 
