@@ -105,9 +105,7 @@ func TestSecretLeavesThisMachineUnencryptedOnlyWithConsent(t *testing.T) {
 		"--kafka-proxy=socks5://me:hunter2@127.0.0.1:1":     false,
 		"--kafka-proxy=socks5://me@proxy.example:1":         false,
 		"--kafka-proxy=socks5://proxy.example:1":            false,
-		"--tracing-endpoint=http://otel.example:4318":       true,
-		"--tracing-endpoint=http://127.0.0.1:4318":          false,
-		"--tracing-endpoint=https://otel.example:4318":      false,
+		"--tracing-endpoint=http://otel.example:4318":       false, // only the traces are refused, when they are sent
 	}
 	consents := []struct {
 		flag, variable         string
@@ -123,14 +121,10 @@ func TestSecretLeavesThisMachineUnencryptedOnlyWithConsent(t *testing.T) {
 
 	for setting, isExposed := range isExposedAt {
 		for _, consent := range consents {
-			isForTraces := strings.HasPrefix(setting, "--tracing")
-			isRefused := isExposed && !consent.coversAll && (isForTraces || !consent.coversLogin)
+			isRefused := isExposed && !consent.coversAll && !consent.coversLogin
 			commands := []string{"config"} // it connects to nothing
 			if isRefused {
-				commands = append(commands, "serve")
-			}
-			if isRefused && !isForTraces {
-				commands = append(commands, "lookup orders")
+				commands = append(commands, "serve", "lookup orders")
 			}
 
 			for _, command := range commands {

@@ -7,11 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/plaintext"
-	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
 // This file refuses settings that would send a secret to another machine unencrypted. The pool checks the login at the
-// brokers itself, because it learns most of their addresses later.
+// brokers itself, because it learns most of their addresses later. Package telemetry checks each request to the trace
+// collector, because trouble with traces must not stop the service.
 
 // acceptsPlainLogin reports whether the secrets on the way to a cluster may be unencrypted. A user who has turned off TLS
 // for the brokers has already accepted that for the login itself.
@@ -42,17 +42,6 @@ func hasPassword(u *url.URL) bool {
 	}
 	_, isSet := u.User.Password()
 	return isSet
-}
-
-// checkCollectorSecrets checks the route of the headers that carry the credentials for the trace collector.
-func checkCollectorSecrets(loaded *config.Loaded) error {
-	if loaded.Tracing.Endpoint == "" {
-		return nil
-	}
-	if err := telemetry.CheckHeaders(loaded.Tracing.Endpoint, loaded.AllowsPlainToken()); err != nil {
-		return refusePlaintext(loaded, "tracing.endpoint", err, "use https://")
-	}
-	return nil
 }
 
 func refusePlaintext(loaded *config.Loaded, setting string, exposed error, remedy string) error {
