@@ -31,7 +31,7 @@ func FuzzProperties(f *testing.F) {
 	f.Add(" a = b #c\n😀\\", uint8(3))
 
 	f.Fuzz(func(t *testing.T, value string, width uint8) {
-		_, _ = parse([]byte(value))
+		_, _, _ = parse([]byte(value))
 		if !utf8.ValidString(value) {
 			return
 		}
@@ -51,7 +51,7 @@ func FuzzProperties(f *testing.F) {
 			}
 		}
 
-		entries, err := parse([]byte("a=" + text.String() + "\nb=c"))
+		entries, _, err := parse([]byte("a=" + text.String() + "\nb=c"))
 		require.NoError(t, err)
 		require.Equal(t, strings.TrimSpace(value), entries["a"].value)
 		require.Equal(t, "c", entries["b"].value)

@@ -34,32 +34,32 @@ const blanks = " \t\f"
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
+// parse returns the entries of a properties file by name. If a name is repeated, the last entry wins. It also lists
+// the entries whose names aren't ASCII, such as a line with only a no-break space. Java reads them like any other.
 //
 // parse normally follows Java's rules, which allow escapes and multi-line values. librdkafka has neither, so parse takes
 // every value literally if the whole file was written for librdkafka (see isLibrdkafka). In any other file, it still does
 // so for sasl.kerberos.keytab, and for the configs that [keys] marks as forLibrdkafka, such as sasl.password.
-func parse(content []byte) (map[string]entry, error) {
+func parse(content []byte) (entries map[string]entry, notASCII []entry, err error) {
 	text, err := decodeText(content)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	lines := strings.Split(lineEnds.Replace(text), "\n")
 	librdkafka := isLibrdkafka(lines)
 
-	entries := make(map[string]entry)
+	entries = make(map[string]entry)
 	for i := 0; i < len(lines); i++ {
 		key, value := cutKey(lines[i])
 		if key == "" {
 			continue
 		}
 		if strings.Contains(strings.Trim(key, "\x00"), "\x00") { // the config would be lost as an unknown one
-			return nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
+			return nil, nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
 		}
 		if strings.ContainsFunc(key, func(r rune) bool { return r > unicode.MaxASCII }) {
-			return nil, &textfile.LineError{Line: i + 1, Reason: "has a config name that is not ASCII; if the line was appended to a UTF-16 file, " +
-				"save the file as UTF-8 and write the line again"}
+			notASCII = append(notASCII, entry{key: key, line: i + 1, value: value})
 		}
 
 		found := entry{key: key, line: i + 1}
@@ -81,7 +81,7 @@ func parse(content []byte) (map[string]entry, error) {
 		found.value, found.badEscape = strings.TrimSpace(value), !ok // Kafka trims passwords too
 		entries[key] = found
 	}
-	return entries, nil
+	return entries, notASCII, nil
 }
 
 // decodeText returns the text of a file. If the file is neither UTF-8 nor UTF-16, it is read as ISO 8859-1, which is

@@ -210,7 +210,7 @@ func TestClientFileInMixedEncodingsIsReadWholeOrRefused(t *testing.T) {
 	}
 }
 
-func TestLineAppendedToAUTF16FileIsRefused(t *testing.T) {
+func TestLineAppendedToAUTF16FileGetsAWarning(t *testing.T) {
 	var inUTF16 strings.Builder
 	inUTF16.WriteString("\xff\xfe")
 	for _, letter := range "bootstrap.servers=b:1\r\n" {
@@ -222,11 +222,42 @@ func TestLineAppendedToAUTF16FileIsRefused(t *testing.T) {
 
 	for _, start := range []string{"", " ", "\n", "\r\n"} {
 		for _, end := range []string{"", "\n", "\r\n"} {
-			_, _, mistakes := read(t, inUTF16.String()+start+"security.protocol=SSL"+end)
-			require.Len(t, mistakes, 1, "%q %q", start, end)
-			require.Contains(t, mistakes[0], "line 2 has a config name that is not ASCII")
+			file, _, mistakes := read(t, inUTF16.String()+start+"security.protocol=SSL"+end)
+			require.Empty(t, mistakes, "%q %q", start, end)
+			require.Len(t, file.Warnings, 1, "%q %q", start, end)
+			require.ErrorContains(t, file.Warnings[0], "line 2: coordsvc skips this line")
 		}
 	}
+}
+
+func TestLineWhoseNameIsNotASCIIIsSkippedAsInJava(t *testing.T) {
+	for lines, want := range map[string][]int{
+		"\u00a0":                         nil,
+		"\ufeff":                         nil,
+		" \u200b\u3000 \u00a0":           nil,
+		"# テスト":                          nil,
+		"//テスト\n//テスト":                   {2, 3},
+		"//テスト note \\\nclient.id=other": {2},
+		"\ufeff# client":                 {2},
+		"\ufeffsecurity.protocol=SSL":    {2},
+		"\u00a0 security.protocol=SSL":   {2},
+		"ssl.key.password\u00a0hunter2":  {2},
+	} {
+		file, settings, mistakes := read(t, "client.id=a\n"+lines+"\nbootstrap.servers=b:1")
+		require.Empty(t, mistakes, "%q", lines)
+		require.ElementsMatch(t, []string{"kafka.client-id=a", "kafka.brokers=b:1"}, settings, "%q", lines)
+
+		var got []int
+		for _, warning := range file.Warnings {
+			require.NotContains(t, warning.Error(), "hunter2")
+			got = append(got, warning.Line)
+		}
+		require.Equal(t, want, got, "%q", lines)
+	}
+
+	_, _, mistakes := read(t, "\u00a0bootstrap.servers=b:1")
+	require.Len(t, mistakes, 2)
+	require.Contains(t, mistakes[0], "line 1: coordsvc skips this line", "this explains why the file has no config")
 }
 
 func TestJavaLibrdkafkaAndStrimziOAuthConfigsYieldTheSameSettings(t *testing.T) {
