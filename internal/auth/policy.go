@@ -90,18 +90,14 @@ var errNoRule = errors.New("it has no rule, so it would deny every key to every 
 // parsePolicy parses a policy file, whose rules may refer only to the given clusters. An error in a rule includes the
 // line number.
 func parsePolicy(content []byte, clusters []string) (*policy, error) {
-	tree, mistake := plainyaml.Parse(content)
+	body, mistake := plainyaml.Parse(content)
 	if mistake != nil {
 		return nil, mistake
 	}
 	reader := &policyReader{policy: &policy{}, clusters: clusters}
-	for i, doc := range tree.Docs {
-		if i > 0 {
-			return nil, mistakeAt(doc, "a second YAML document begins here; a policy file may have only one")
-		}
-		if err := reader.mapping(doc.Body, map[string]func(ast.Node) error{"rules": reader.rules, "hide-other-clusters": reader.hideOtherClusters}); err != nil {
-			return nil, err
-		}
+	fields := map[string]func(ast.Node) error{"rules": reader.rules, "hide-other-clusters": reader.hideOtherClusters}
+	if err := reader.mapping(body, fields); err != nil {
+		return nil, err
 	}
 	if len(reader.policy.rules) == 0 {
 		return nil, errNoRule

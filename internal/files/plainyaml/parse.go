@@ -28,12 +28,13 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-// Parse parses a YAML file and returns its syntax tree. The file may have any encoding that [textfile.Decode] knows.
+// Parse parses a YAML file and returns the content of its document, or nil if the file has none. Empty documents don't
+// count, and a second document is a mistake. The file may have any encoding that [textfile.Decode] knows.
 // Duplicate keys are not reported. If the YAML library panics on invalid input, Parse returns a [SyntaxError].
-func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
+func Parse(content []byte) (body ast.Node, mistake *SyntaxError) {
 	defer func() {
 		if recover() != nil {
-			tree, mistake = nil, &SyntaxError{1, "the file cannot be parsed as YAML"}
+			body, mistake = nil, &SyntaxError{1, "the file cannot be parsed as YAML"}
 		}
 	}()
 
@@ -52,22 +53,45 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte; save the file as UTF-8"}
 	}
 
-	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser sometimes counts CRLF as two lines
+	text = lineEnds.Replace(text)
+	text = strings.ReplaceAll(text, "\n\ufeff", "\n") // each part of a joined file may begin with a byte order mark
+	text, mistake = onlyDocument(text)
+	if mistake != nil {
+		return nil, mistake
+	}
+	return parseDocument(text)
+}
+
+// lineEnds converts all line breaks to LF, because the parser sometimes counts CRLF as two lines.
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// parseDocument parses the result of [onlyDocument].
+func parseDocument(text string) (ast.Node, *SyntaxError) {
 	if reason := tooCostly(text); reason != "" {
 		return nil, &SyntaxError{1, reason}
 	}
 
-	tree, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
-	if err == nil {
-		return tree, nil
+	tree, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	switch {
+	case err != nil:
+		return nil, syntaxError(text, err)
+	case len(tree.Docs) == 0:
+		return nil, nil
+	case len(tree.Docs) > 1: // unlike YAML, the parser also ends a document at "..." without a space after it
+		return nil, &SyntaxError{Line(tree.Docs[1].Body), secondDocument}
+	default:
+		return tree.Docs[0].Body, nil
 	}
+}
 
+// syntaxError converts the parser's error about text to one that quotes nothing from the file.
+func syntaxError(text string, err error) *SyntaxError {
 	var syntax yaml.Error
 	if !errors.As(err, &syntax) || syntax.GetToken() == nil {
-		return nil, &SyntaxError{1, "not valid YAML"}
+		return &SyntaxError{1, "not valid YAML"}
 	}
 	at := syntax.GetToken().Position.Line
-	return nil, &SyntaxError{at, "not valid YAML: " + explainLine(text, at, withoutQuotedText(syntax.GetMessage()))}
+	return &SyntaxError{at, "not valid YAML: " + explainLine(text, at, withoutQuotedText(syntax.GetMessage()))}
 }
 
 // explainLine returns the reason to show for a syntax error at lineNumber. Normally that is message, the parser's own
@@ -103,15 +127,8 @@ func withoutQuotedText(message string) string {
 	return strings.TrimRight(message, ": ")
 }
 
-// Line returns the number of the line on which a node begins, or 1 if that is unknown. For an empty document, it is the
-// line of the "---" before it.
+// Line returns the number of the line on which a node begins, or 1 if that is unknown.
 func Line(node ast.Node) int {
-	if doc, ok := node.(*ast.DocumentNode); ok && doc.Body == nil {
-		if doc.Start == nil || doc.Start.Position == nil {
-			return 1
-		}
-		return doc.Start.Position.Line
-	}
 	if node == nil || node.GetToken() == nil || node.GetToken().Position == nil {
 		return 1
 	}
