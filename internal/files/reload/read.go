@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 const (
@@ -32,7 +34,7 @@ var regularPaths sync.Map
 func Read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, withoutPath(err)
+		return nil, withoutPath(withDoubt(err))
 	}
 	_, wasRegular := regularPaths.Load(path)
 	switch {
@@ -50,6 +52,18 @@ func Read(path string) ([]byte, error) {
 		return nil, ErrTooLarge
 	}
 	return content, nil
+}
+
+// withDoubt adds the likely cause to an error about opening a file, if the path looks like a mistake.
+func withDoubt(err error) error {
+	failed, ok := errors.AsType[*fs.PathError](err)
+	if !ok {
+		return err
+	}
+	if doubt := spelling.PathDoubt(failed.Path); doubt != "" {
+		failed.Err = fmt.Errorf("%w; %s", failed.Err, doubt)
+	}
+	return failed
 }
 
 // withoutPath removes the path from err, because the [Error] that wraps err already names the file.

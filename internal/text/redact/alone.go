@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // This file detects a secret that the user gave by mistake in place of a name, a path or another value. Such a secret has
@@ -57,13 +59,14 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// However, a value that clearly names a file, such as ca.pem or /etc/kafka/token, is shown even if the file doesn't exist.
-// [Text] still removes any secrets that it recognizes.
+// However, a value that clearly names a file, such as ca.pem, /etc/kafka/token or ~/.kafka/token, is shown even if the file
+// doesn't exist. [Text] still removes any secrets that it recognizes.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
 	}
-	if fileWithType.MatchString(path) {
+	isUnexpandedPath := spelling.IsUnexpanded(path) && hasOnlyNames(spelling.WithoutUnexpanded(path))
+	if isUnexpandedPath || fileWithType.MatchString(path) {
 		return Text(path)
 	}
 	known := startOfPath.FindString(path)
@@ -75,25 +78,36 @@ func Path(path string) string {
 			known = path[:i+1]
 		}
 	}
-	missing := strings.Split(strings.ReplaceAll(path[len(known):], `\`, "/"), "/")
-	if known != "" && !slices.ContainsFunc(missing, func(name string) bool { return !lowerCase.MatchString(name) && !IsName(name) }) {
+	if known != "" && hasOnlyNames(path[len(known):]) {
 		return Text(path)
 	}
 	return known + Mark
 }
 
+// hasOnlyNames reports whether every element of a path looks like the name of a file, which may be a hidden one.
+func hasOnlyNames(path string) bool {
+	elements := strings.Split(strings.ReplaceAll(path, `\`, "/"), "/")
+	return !slices.ContainsFunc(elements, func(name string) bool {
+		return !lowerCase.MatchString(name) && !IsName(strings.TrimPrefix(name, "."))
+	})
+}
+
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join puts dir in front of name, unless name looks like a secret and the joined path doesn't exist. With a directory in
-// front, [Path] could mistake the secret for an ordinary path, and show it in error messages. Unlike filepath.Join, it
-// keeps "..", which leads somewhere else after a symbolic link.
+// Join puts dir in front of name. Unlike filepath.Join, it keeps "..", which leads somewhere else after a symbolic link.
+//
+// If there is no such file, two kinds of names stay as they were written. One looks like a secret, which [Path] could
+// mistake for an ordinary path with a directory in front. The other has a ~ or a variable, so it isn't meant to be relative.
 func Join(dir, name string) string {
 	path := strings.TrimSuffix(dir, "/") + "/" + strings.TrimPrefix(name, "./")
-	if exists(path) || Path(name) == name {
+	if exists(path) || exists(name) { // the name alone would lead to a file in the wrong directory
 		return path
 	}
-	return name
+	if Path(name) != name || spelling.IsUnexpanded(name) {
+		return name
+	}
+	return path
 }
 
 func exists(path string) bool {

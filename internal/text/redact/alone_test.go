@@ -33,17 +33,25 @@ func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 	require.NoError(t, os.Mkdir("X7y8Z9", 0o700))
 	for _, path := range []string{
 		"", "X7y8Z9", "X7y8Z9/password", "ca.pem", "my Certs/CA.JKS", "C:kafkaca.p12", "/run/secrets/kafkaPassword", "./token", "~/k8s/token", "$HOME/token", `C:\Kafka\token`,
+		"~/.Kafka/password", "~ops/token", "${user.home}/token", "$K8S_DIR/token", "${PASSWORD_FILE}", "$PASSWORD_FILE", "/home/$USER/token", `%USERPROFILE%\token`,
 	} {
 		require.Equal(t, path, Path(path))
 	}
 	for path, want := range map[string]string{
 		"changeit": Mark, "pass/word": Mark, "~hunter2": Mark, "/a7Bc+d9/e": "/" + Mark, "X7y8Z9/ca.pem hunter2!": "X7y8Z9/" + Mark, "hunter2 a=/ca.pem": Mark,
+		"$ECRET": Mark, "$Zq7wxv/a": Mark, "$2a$10$abc/def": Mark, "${PASSWORD:-hunter2}": Mark, "~/Zq7wxv!9T": "~/" + Mark,
 	} {
 		require.Equal(t, want, Path(path))
 		require.Equal(t, want, Path(want))
 	}
 	require.Equal(t, "changeit", Join("/etc", "changeit"))
 	require.Equal(t, filepath.Join("/etc", "ca.pem"), Join("/etc", "ca.pem"))
+	require.Equal(t, "~/ca.pem", Join("/etc", "~/ca.pem"))
+
+	require.NoError(t, os.MkdirAll("conf/~/ca.pem", 0o700))
+	require.Equal(t, "conf/~/ca.pem", Join("conf", "~/ca.pem"), "a directory may really be called ~")
+	t.Chdir("conf")
+	require.Equal(t, "/etc/~/ca.pem", Join("/etc", "~/ca.pem"), "the working directory doesn't count")
 }
 
 // The secrets are 32 random bytes in hex or base64, like the output of "openssl rand".

@@ -44,5 +44,25 @@ func PathDoubt(path string) string {
 	if driveWithoutSlash.MatchString(path) || strings.ContainsFunc(path, unicode.IsControl) {
 		return "the path seems to have lost its backslashes; write / in their place"
 	}
+	if IsUnexpanded(path) {
+		return "coordsvc doesn't expand ~ or variables in a path; write the full path"
+	}
 	return Doubt(path)
 }
+
+// unexpanded matches the parts of a path that a shell, Java, Kubernetes or Windows would have replaced. It is strict about
+// the forms without braces, because a password can also begin with ~ or $.
+var unexpanded = regexp.MustCompile(strings.Join([]string{
+	`^~([a-z][a-z0-9._-]*)?[/\\]`,              // ~/ and ~alice/
+	`\$\{(env:)?[\w.]+\}`,                      // ${HOME} and ${user.home}
+	`\$\([A-Z][A-Z0-9_]*\)`,                    // $(HOME)
+	`(^|/)\$([A-Z][A-Z0-9_]*|[a-z_]+)/`,        // $HOME/
+	`(^|/)\$[A-Z][A-Z0-9]*(_[A-Z][A-Z0-9]*)+$`, // $PASSWORD_FILE
+	`^%[A-Za-z_]+%[/\\]`,                       // %USERPROFILE%\
+}, "|"))
+
+// IsUnexpanded reports whether a path begins with ~ for a home directory, or contains a variable.
+func IsUnexpanded(path string) bool { return unexpanded.MatchString(path) }
+
+// WithoutUnexpanded returns path with a slash in place of each part that [IsUnexpanded] finds.
+func WithoutUnexpanded(path string) string { return unexpanded.ReplaceAllString(path, "/") }

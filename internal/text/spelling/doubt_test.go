@@ -9,7 +9,8 @@ import (
 func TestCommonMistakesInFilePathsGetAWarning(t *testing.T) {
 	for want, values := range map[string][]string{
 		"quotes":      {`"a"`, `'a'`, "“a”", "‘a’", `"it's"`},
-		"placeholder": {"${A}", "${a:-b}", "x${env:A}y", "$PASSWORD", "$(cat file)", "%PASSWORD%", "{{ API_SECRET }}", "<your password>"},
+		"placeholder": {"${a:-b}", "$PASSWORD", "$(cat file)", "%PASSWORD%", "{{ API_SECRET }}", "<your password>"},
+		"expand":      {"${A}", "x${env:A}y", "~/a", "~ops/a", "$HOME/a", "$(HOME)/a", `%APPDATA%\a`},
 		"whitespace":  {"a ", " a", "a\u00a0"},
 		"backslashes": {"C:kafkaca.pem", "/srv/c:kafkaca.pem", "certs\new.pem"},
 	} {
