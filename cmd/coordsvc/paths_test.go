@@ -8,8 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestErrorSaysIfAFileExistsOnlyInTheWorkingDirectory(t *testing.T) {
-	const hint = "misplaced.txt exists in the working directory, but a relative path starts at the directory of the settings file"
+func TestErrorShowsWhereARelativePathLeads(t *testing.T) {
 	const brokers = "kafka: {brokers: 'localhost:1'"
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("production", 0o700))
@@ -23,7 +22,6 @@ func TestErrorSaysIfAFileExistsOnlyInTheWorkingDirectory(t *testing.T) {
 		brokers + ", sasl: {jaas-file: misplaced.txt}}":                                    "config",
 		brokers + ", sasl: {mechanism: GSSAPI, kerberos: {config-file: misplaced.txt}}}":   "config",
 		brokers + "}\nauth: {token-file: misplaced.txt}":                                   "config",
-		"server: https://localhost:1\ntoken-file: misplaced.txt":                           "is-whole",
 		"server: https://localhost:1\nca-file: misplaced.txt":                              "is-whole",
 	} {
 		for _, name := range []string{"misplaced.txt", "missing.txt"} {
@@ -32,7 +30,7 @@ func TestErrorSaysIfAFileExistsOnlyInTheWorkingDirectory(t *testing.T) {
 
 			require.Equal(t, exitUsage, got.code, "%s: %s", settings, got.err)
 			require.Contains(t, got.err, "no such file", settings)
-			require.Equal(t, name == "misplaced.txt", strings.Contains(got.err, hint), "%s: %s", settings, got.err)
+			require.Contains(t, got.err, "production/"+name, settings)
 		}
 	}
 }

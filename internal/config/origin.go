@@ -25,8 +25,6 @@ type Origin struct {
 	// Name is the flag with its dashes, the variable, or the file and line (coordsvc.yaml:12).
 	// It is empty for a default.
 	Name string
-
-	hint string // is added to every error about the value
 }
 
 // String describes the origin for messages, for example "flag --kafka-brokers" or "file coordsvc.yaml:12".
@@ -48,13 +46,12 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	reason := e.Reason + e.Origin.hint
 	switch {
 	case e.Setting == "":
-		return fmt.Sprintf("%s: %s", e.Origin, reason)
+		return fmt.Sprintf("%s: %s", e.Origin, e.Reason)
 	case e.Origin.Name == "":
-		return fmt.Sprintf("%s: %s", e.Setting, reason)
+		return fmt.Sprintf("%s: %s", e.Setting, e.Reason)
 	default:
-		return fmt.Sprintf("%s (%s): %s", e.Setting, e.Origin, reason)
+		return fmt.Sprintf("%s (%s): %s", e.Setting, e.Origin, e.Reason)
 	}
 }

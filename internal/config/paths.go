@@ -33,17 +33,3 @@ func (s *Setting) relativePath(value string) (string, bool) {
 	}
 	return value, isFile && value != "" && !filepath.IsAbs(value)
 }
-
-// misplacedFileHint returns the text to add to errors if a path was written for the working directory, or else "".
-func misplacedFileHint(written, resolved string) string {
-	if exists(resolved) || !exists(written) {
-		return ""
-	}
-	return "; " + written + " exists in the working directory, but a relative path starts at the directory of the settings file, " +
-		"so move the file or write its absolute path"
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
