@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -173,8 +174,7 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 }
 
 // settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out, and so is
-// the default that would accept a risk if a file repeated it. Strings are quoted with strconv.Quote, whose output is
-// valid YAML and has no raw control characters or bidirectional marks.
+// the default that would accept a risk if a file repeated it.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
 	var groups []string // the YAML keys under which the previous setting was nested
@@ -188,12 +188,27 @@ func settingsYAML(w io.Writer, entries []config.Entry) error {
 		if e.Path == "kafka.tls.enabled" && e.Origin.Source == config.SourceDefault {
 			comment, origin = "# ", "default; writing false here allows unencrypted logins"
 		}
-		value := strconv.Quote(e.Saved())
-		if e.Type() == "boolean" || e.Type() == "integer" || e.Type() == "number" || e.Type() == "duration" {
-			value = e.Value
-		}
-		fmt.Fprintf(&b, "%s%s%s: %s # %s\n", strings.Repeat("  ", len(groups)), comment, path[len(path)-1], value, origin)
+		fmt.Fprintf(&b, "%s%s%s: %s # %s\n", strings.Repeat("  ", len(groups)), comment, path[len(path)-1], yamlValue(e), origin)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// yamlValue returns an entry's value in YAML. Strings are quoted with strconv.Quote, whose output is valid YAML and has no
+// raw control characters or bidirectional marks.
+func yamlValue(e config.Entry) string {
+	if slices.Contains([]string{"boolean", "integer", "number", "duration"}, e.Type()) {
+		return e.Value
+	}
+
+	// As one string, these entries would be split or lose their quotes when the file is loaded, or be refused.
+	needsList := slices.ContainsFunc(e.List, func(item string) bool { return item == "*" || strings.ContainsAny(item, `,"'`) })
+	if !needsList {
+		return strconv.Quote(e.Saved())
+	}
+	var items []string
+	for _, item := range e.List {
+		items = append(items, strconv.Quote(item))
+	}
+	return "[" + strings.Join(items, ", ") + "]"
 }

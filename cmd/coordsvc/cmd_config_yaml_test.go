@@ -53,3 +53,28 @@ func TestSavedSettingsKeepTheConsentToUnencryptedSecrets(t *testing.T) {
 	again := coordsvc(t, "config", "--config", testenv.File(t, "written.yaml", saved.out), "--kafka-proxy=socks5://me:hunter2@proxy.example:1")
 	require.Zero(t, again.code, again.err)
 }
+
+func TestSavedSubjectsKeepTheirPunctuation(t *testing.T) {
+	for _, subjects := range []string{
+		`["*"]`,
+		`["*", "ann"]`,
+		`["O=Shop,*"]`,
+		`["CN=a, O=Shop", "auth0|12"]`,
+		`["\"quoted\"", "DOMAIN\\ann"]`,
+		`"repo:shop/ops:*,Ann Lee"`,
+	} {
+		settings := "auth: {oidc: {issuer: 'https://login.example', audience: a, subjects: " + subjects + "}}"
+		for range 2 {
+			saved := coordsvc(t, "config", "-o", "yaml", "--kafka-brokers=a:1", "--config", testenv.File(t, "settings.yaml", settings))
+			require.Zero(t, saved.code, saved.err)
+			require.Contains(t, saved.out, " subjects: "+subjects+" # ")
+			settings = saved.out
+		}
+	}
+}
+
+func TestAMissingTokenFileIsNamed(t *testing.T) {
+	got := coordsvc(t, "config", "--server=https://127.0.0.1:1", "--token-file=~/.coordsvc/token")
+	require.Equal(t, exitUsage, got.code)
+	require.Contains(t, got.err, "cannot read the token file ~/.coordsvc/token")
+}

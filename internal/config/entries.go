@@ -18,6 +18,8 @@ type Entry struct {
 	// Value is the value in a form that Load accepts, except that any secret in it is replaced by Redacted.
 	Value  string
 	Origin Origin
+	// List holds the entries of a list setting, unless Value differs from them because it is redacted or has a prefix.
+	List []string
 	// KeptLocal is true for an API address that has the host localhost only because the service has no authentication.
 	KeptLocal bool
 }
@@ -80,5 +82,9 @@ func (l *Loaded) entry(s *Setting) Entry {
 		value = Redacted
 	}
 	value = redact.Text(value)
-	return Entry{Setting: s, Cluster: l.Cluster, Value: value, Origin: l.origins[s.Path], KeptLocal: slices.Contains(l.keptLocal, s.Path)}
+	e := Entry{Setting: s, Cluster: l.Cluster, Value: value, Origin: l.origins[s.Path], KeptLocal: slices.Contains(l.keptLocal, s.Path)}
+	if list, isList := s.field(&l.Settings).(*[]string); isList && value == strings.Join(*list, ",") {
+		e.List = *list
+	}
+	return e
 }

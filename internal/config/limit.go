@@ -34,9 +34,8 @@ type Limit struct {
 	spell func(text string) string
 	// check refuses a value that is not allowed.
 	check func(value any) error
-	// checkSplit refuses a list that is probably one entry with commas. It is called only if a string was split into
-	// several entries.
-	checkSplit func(entries []string) error
+	// hasWildcards keeps a pattern such as O=Shop,* from being split into a name and a lone *, which matches everything.
+	hasWildcards bool
 }
 
 // spelled normalizes a text value or a list entry. For example, it turns scram_sha_512 into SCRAM-SHA-512.
@@ -145,21 +144,6 @@ func asWritten(text string) string { return text }
 
 // anyText allows every text.
 func anyText() Limit { return Limit{spell: asWritten} }
-
-// subjectPatterns allows every text. But it doesn't split a pattern such as O=Shop,* at its comma, because the second half
-// would accept every subject.
-func subjectPatterns() Limit {
-	return Limit{spell: asWritten, checkSplit: func(entries []string) error {
-		if slices.Contains(entries, "*") {
-			return errors.New("commas separate the entries, so the lone * would accept every subject; " +
-				"if you want that, write only *, and if a subject contains a comma, write the setting as a JSON list")
-		}
-		if strings.Contains(strings.Join(entries, ","), `["`) {
-			return errors.New("a JSON list must be valid and hold all entries, so don't repeat the flag beside it")
-		}
-		return nil
-	}}
-}
 
 // printable allows 1 to maxBytes bytes of printable text, which brokers can safely write to their logs.
 func printable(maxBytes int) Limit {

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -54,16 +53,6 @@ func parseNumber(text string) (float64, error) {
 	return x, nil
 }
 
-// jsonItems returns the entries of a JSON list of strings, or nil for any other text. Such a list is how a flag or a
-// variable gives an entry that contains a comma.
-func jsonItems(text string) []string {
-	var items []string
-	if err := json.Unmarshal([]byte(spelling.Plain(text)), &items); err != nil {
-		return nil
-	}
-	return items
-}
-
 // parseList splits a value into list entries at the characters in separators. Unless the value is a YAML
 // list, it also splits at commas and line breaks. It skips empty entries, because a trailing comma or an
 // empty variable produces them by accident.
@@ -73,7 +62,7 @@ func parseList(value raw, separators string) ([]string, error) {
 		entryOf = spelling.Plain
 		text := spelling.Plain(value.text)
 		if inner, ok := strings.CutPrefix(text, "["); ok && strings.HasSuffix(inner, "]") && strings.ContainsAny(inner, `,"'`) {
-			text = strings.TrimSuffix(inner, "]") // a YAML list written as text, as in an environment variable
+			text = strings.TrimSuffix(inner, "]") // a JSON or YAML list written as text, as in an environment variable
 		}
 		items = []string{text}
 		separators += ",\r\n"

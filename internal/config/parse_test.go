@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -168,36 +167,7 @@ func TestProtocolInABrokerAddressMustAgreeWithTheTLSAndSASLSettings(t *testing.T
 	require.Equal(t, "environment COORDSVC_KAFKA_BROKERS", loaded.Origin("kafka.tls.enabled").String())
 }
 
-func TestSubjectsKeepTheirPunctuationInEverySourceAndWhenTheyAreSaved(t *testing.T) {
-	for text, want := range map[string][]string{
-		`*`:                             {"*"},
-		`repo:shop/ops:*, Ann Lee`:      {"repo:shop/ops:*", "Ann Lee"},
-		`["O=Shop,*"]`:                  {"O=Shop,*"},
-		`["CN=a, O=Shop", "auth0|12"]`:  {"CN=a, O=Shop", "auth0|12"},
-		`["*", "ann"]`:                  {"*", "ann"},
-		`["\"quoted\"", "DOMAIN\\ann"]`: {`"quoted"`, `DOMAIN\ann`},
-	} {
-		issuer := []string{"COORDSVC_AUTH_OIDC_ISSUER=https://login.example", "COORDSVC_AUTH_OIDC_AUDIENCE=a"}
-		for _, sources := range []Sources{
-			{Environ: append(issuer, "COORDSVC_AUTH_OIDC_SUBJECTS="+text)},
-			{Environ: issuer, Flags: parseFlags(t, "--auth-oidc-subjects="+text)},
-		} {
-			loaded, err := Load(sources)
-			require.NoError(t, err, text)
-			require.Equal(t, want, loaded.Auth.OIDC.Subjects)
-
-			saved := strconv.Quote(loaded.entry(find(table, "auth.oidc.subjects")).Saved())
-			loaded, err = Load(Sources{Environ: issuer, File: writeFile(t, "auth: {oidc: {subjects: "+saved+"}}")})
-			require.NoError(t, err, saved)
-			require.Equal(t, want, loaded.Auth.OIDC.Subjects)
-		}
-	}
-}
-
 func TestACommaInASubjectNeverMakesTheServiceAcceptEverySubject(t *testing.T) {
 	_, err := Load(Sources{Flags: parseFlags(t, "--auth-oidc-subjects=O=Shop,*")})
 	require.ErrorContains(t, err, "the lone * would accept every subject")
-
-	_, err = Load(Sources{Flags: parseFlags(t, `--auth-oidc-subjects=["O=Shop,ann"]`, "--auth-oidc-subjects=bob")})
-	require.ErrorContains(t, err, "don't repeat the flag")
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -79,7 +78,16 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 func (s *Setting) parse(value raw) (any, error) {
 	field := s.field(new(Settings))
 	if _, isList := field.(*[]string); isList {
-		return s.parseEntries(value)
+		list, err := parseList(value, s.Limit.separators)
+		for i := range list {
+			list[i] = s.Limit.spelled(list[i])
+		}
+		wasSplit := value.items == nil && len(list) > 1
+		if wasSplit && s.Limit.hasWildcards && slices.Contains(list, "*") {
+			err = errors.New("commas separate the entries, so the lone * would accept every subject; " +
+				"if you want that, write only *, and if a subject contains a comma, write a list in the settings file")
+		}
+		return list, err
 	}
 
 	if value.items != nil {
@@ -104,23 +112,6 @@ func (s *Setting) parse(value raw) (any, error) {
 	}
 }
 
-// parseEntries reads the value of a list setting.
-func (s *Setting) parseEntries(value raw) ([]string, error) {
-	if value.items == nil {
-		value.items = jsonItems(value.text)
-	}
-	list, err := parseList(value, s.Limit.separators)
-	for i := range list {
-		list[i] = s.Limit.spelled(list[i])
-	}
-
-	wasSplit := value.items == nil && len(list) > 1
-	if wasSplit && s.Limit.checkSplit != nil {
-		err = s.Limit.checkSplit(list)
-	}
-	return list, err
-}
-
 // format returns this setting's value in the given Settings, as a user would write it. It doesn't redact secrets.
 func (s *Setting) format(from *Settings) string {
 	switch field := s.field(from).(type) {
@@ -137,21 +128,9 @@ func (s *Setting) format(from *Settings) string {
 	case *time.Duration:
 		return formatDuration(*field)
 	case *[]string:
-		return s.formatList(*field)
+		return strings.Join(*field, ",")
 	}
 	return ""
-}
-
-// formatList joins the entries with commas. If that text wouldn't load as the same entries, it returns a JSON list instead.
-func (s *Setting) formatList(list []string) string {
-	joined := strings.Join(list, ",")
-	readBack, err := s.parseEntries(raw{text: joined})
-	isUnambiguous := err == nil && slices.Equal(readBack, list)
-	if len(list) == 0 || isUnambiguous {
-		return joined
-	}
-	text, _ := json.Marshal(list) // can't fail for strings
-	return string(text)
 }
 
 // formatDuration is like Duration.String, but drops trailing zero units: it returns 3m instead of 3m0s.

@@ -49,8 +49,8 @@ func newToken(settings *config.Terminal) (*token, error) {
 	var err error
 	if file := settings.TokenFile; file.Origin.Source != config.SourceDefault {
 		t.origin = file.Origin
-		if content, err = readFile(file.Value); err != nil { // don't show the path: it may be a token, given by mistake
-			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the token file: " + err.Error()}
+		if content, err = readFile(file.Value); err != nil {
+			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the token file " + redact.Text(file.Value) + ": " + err.Error()}
 		}
 		if info, err := os.Stat(file.Value); err == nil && info.Mode().IsRegular() {
 			t.file = file.Value
