@@ -34,8 +34,6 @@ type Limit struct {
 	spell func(text string) string
 	// check refuses a value that is not allowed.
 	check func(value any) error
-	// hasWildcards keeps a pattern such as O=Shop,* from being split into a name and a lone *, which matches everything.
-	hasWildcards bool
 }
 
 // spelled normalizes a text value or a list entry. For example, it turns scram_sha_512 into SCRAM-SHA-512.

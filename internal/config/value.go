@@ -83,7 +83,7 @@ func (s *Setting) parse(value raw) (any, error) {
 			list[i] = s.Limit.spelled(list[i])
 		}
 		wasSplit := value.items == nil && len(list) > 1
-		if wasSplit && s.Limit.hasWildcards && slices.Contains(list, "*") {
+		if wasSplit && s.Path == "auth.oidc.subjects" && slices.Contains(list, "*") { // as in O=Shop,*
 			err = errors.New("commas separate the entries, so the lone * would accept every subject; " +
 				"if you want that, write only *, and if a subject contains a comma, write a list in the settings file")
 		}

@@ -2,6 +2,7 @@ package clientfile
 
 import (
 	"bytes"
+	"maps"
 	"strconv"
 	"strings"
 	"unicode"
@@ -32,15 +33,18 @@ type entry struct {
 
 const blanks = " \t\f"
 
+const whySkipped = "as Kafka's Java client does, because its name has a character that is not ASCII, which may be invisible; " +
+	"if the line is a config, type it again in an editor, and if it is a comment, begin it with #"
+
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// parse returns the entries of a properties file by name. If a name is repeated, the last entry wins. It also lists
-// the entries whose names aren't ASCII, such as a line with only a no-break space. Java reads them like any other.
+// parse returns the entries of a properties file by name. If a name is repeated, the last entry wins. It skips the
+// entries whose names aren't ASCII, and returns the numbers of those lines, unless they look empty.
 //
 // parse normally follows Java's rules, which allow escapes and multi-line values. librdkafka has neither, so parse takes
 // every value literally if the whole file was written for librdkafka (see isLibrdkafka). In any other file, it still does
 // so for sasl.kerberos.keytab, and for the configs that [keys] marks as forLibrdkafka, such as sasl.password.
-func parse(content []byte) (entries map[string]entry, notASCII []entry, err error) {
+func parse(content []byte) (entries map[string]entry, skipped []int, err error) {
 	text, err := decodeText(content)
 	if err != nil {
 		return nil, nil, err
@@ -58,8 +62,8 @@ func parse(content []byte) (entries map[string]entry, notASCII []entry, err erro
 		if strings.Contains(strings.Trim(key, "\x00"), "\x00") { // the config would be lost as an unknown one
 			return nil, nil, &textfile.LineError{Line: i + 1, Reason: "contains a NUL byte, as UTF-16 does; save the file as UTF-8"}
 		}
-		if strings.ContainsFunc(key, func(r rune) bool { return r > unicode.MaxASCII }) {
-			notASCII = append(notASCII, entry{key: key, line: i + 1, value: value})
+		if !isASCII(key) && strings.ContainsFunc(key+value, isVisible) { // the line may be meant as a config
+			skipped = append(skipped, i+1)
 		}
 
 		found := entry{key: key, line: i + 1}
@@ -81,8 +85,12 @@ func parse(content []byte) (entries map[string]entry, notASCII []entry, err erro
 		found.value, found.badEscape = strings.TrimSpace(value), !ok // Kafka trims passwords too
 		entries[key] = found
 	}
-	return entries, notASCII, nil
+	maps.DeleteFunc(entries, func(key string, _ entry) bool { return !isASCII(key) })
+	return entries, skipped, nil
 }
+
+func isASCII(text string) bool { return utf8.RuneCountInString(text) == len(text) }
+func isVisible(r rune) bool    { return unicode.IsPrint(r) && r != ' ' }
 
 // decodeText returns the text of a file. If the file is neither UTF-8 nor UTF-16, it is read as ISO 8859-1, which is
 // Java's encoding for properties files.

@@ -234,6 +234,7 @@ func TestLineWhoseNameIsNotASCIIIsSkippedAsInJava(t *testing.T) {
 	for lines, want := range map[string][]int{
 		"\u00a0":                         nil,
 		"\ufeff":                         nil,
+		"\u00a0 \u00a0 \u00a0":           nil,
 		" \u200b\u3000 \u00a0":           nil,
 		"# テスト":                          nil,
 		"//テスト\n//テスト":                   {2, 3},
@@ -258,6 +259,18 @@ func TestLineWhoseNameIsNotASCIIIsSkippedAsInJava(t *testing.T) {
 	_, _, mistakes := read(t, "\u00a0bootstrap.servers=b:1")
 	require.Len(t, mistakes, 2)
 	require.Contains(t, mistakes[0], "line 1: coordsvc skips this line", "this explains why the file has no config")
+}
+
+func TestSkippedLineOfAReferredFileIsNamed(t *testing.T) {
+	referred := filepath.Join(t.TempDir(), "names.properties")
+	require.NoError(t, os.WriteFile(referred, []byte("id=old\n\ufeffid=new\n"), 0o600))
+
+	file, settings, mistakes := read(t, "config.providers=file\nconfig.providers.file.class="+providerPackage+"FileConfigProvider\n"+
+		"client.id=${file:"+referred+":id}")
+	require.Empty(t, mistakes)
+	require.Equal(t, []string{"kafka.client-id=old"}, settings)
+	require.Len(t, file.Warnings, 1)
+	require.ErrorContains(t, file.Warnings[0], "coordsvc skips line 2 of "+referred)
 }
 
 func TestJavaLibrdkafkaAndStrimziOAuthConfigsYieldTheSameSettings(t *testing.T) {
