@@ -65,8 +65,7 @@ func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
 	}
-	isUnexpandedPath := spelling.IsUnexpanded(path) && hasOnlyNames(spelling.WithoutUnexpanded(path))
-	if isUnexpandedPath || fileWithType.MatchString(path) {
+	if isUnexpandedPath(path) || fileWithType.MatchString(path) {
 		return Text(path)
 	}
 	known := startOfPath.FindString(path)
@@ -82,6 +81,14 @@ func Path(path string) string {
 		return Text(path)
 	}
 	return known + Mark
+}
+
+// isUnexpandedPath reports whether text is a path with a ~ or a variable, rather than a password that has such a character.
+func isUnexpandedPath(text string) bool {
+	rest := spelling.WithoutUnexpanded(text)
+	start, _, _ := strings.Cut(rest, "/")
+	mayBeSecret := IsRandom(text) || strings.ContainsFunc(start, unicode.IsDigit)
+	return spelling.IsUnexpanded(text) && hasOnlyNames(rest) && !mayBeSecret
 }
 
 // hasOnlyNames reports whether every element of a path looks like the name of a file, which may be a hidden one.

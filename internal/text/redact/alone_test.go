@@ -40,6 +40,7 @@ func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 	for path, want := range map[string]string{
 		"changeit": Mark, "pass/word": Mark, "~hunter2": Mark, "/a7Bc+d9/e": "/" + Mark, "X7y8Z9/ca.pem hunter2!": "X7y8Z9/" + Mark, "hunter2 a=/ca.pem": Mark,
 		"$ECRET": Mark, "$Zq7wxv/a": Mark, "$2a$10$abc/def": Mark, "${PASSWORD:-hunter2}": Mark, "~/Zq7wxv!9T": "~/" + Mark,
+		"hunter2${x}": Mark, "${Xy9Zk3QwP0aa}": Mark, "a8/$kq/9x": Mark,
 	} {
 		require.Equal(t, want, Path(path))
 		require.Equal(t, want, Path(want))
