@@ -28,6 +28,8 @@ type fetchingQuorum struct {
 	lagging   map[int32][]int32
 	topics    []democluster.Topic
 	roundTrip time.Duration
+	// deniedConfigs is a topic whose configs coordsvc may not read.
+	deniedConfigs string
 }
 
 // link starts the cluster. Make the call at once, because the events are timed from now.
@@ -38,6 +40,9 @@ func (f fetchingQuorum) link(t *testing.T) *link {
 		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 			f.describe(quorum.Partition, time.Since(began).Milliseconds())
 			quorum.Nodes = []kafkawire.QuorumNode{{NodeID: 8, Listeners: []kafkawire.QuorumListener{{Host: "controller-8", Port: 9093}}}}
+		}
+		if f.deniedConfigs != "" {
+			denyConfigsOf(f.deniedConfigs, resp)
 		}
 	}
 	return newLink(t, layout, max(f.roundTrip, time.Millisecond))
@@ -195,6 +200,20 @@ func TestControllersHostPassesOnlyIfEveryBrokerCanStop(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestControllersHostNamesWhatALenientCheckHasSkipped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pair := []democluster.Topic{{Name: "pair", Replicas: []int32{1, 2}, MinInSync: 2}}
+		s := fetchingQuorum{voters: []int32{7, 8, 9}, topics: pair, deniedConfigs: "pair"}.link(t).service(t)
+
+		req := &coordsvcv1.OkToStopRequest{Hosts: []string{"controller-8"}, Strict: new(false)}
+		resp, err := invoke(t.Context(), s, req, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+		require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict())
+		require.Contains(t, resp.GetMessage(), `could not check min.insync.replicas of topic "pair"`)
+		require.Len(t, resp.GetNotChecked(), 1)
+	})
 }
 
 func TestListPartitionsDoubtsOnlyTheVotingBrokersAfterAControllerHasStopped(t *testing.T) {
