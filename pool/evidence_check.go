@@ -3,7 +3,7 @@ package pool
 import (
 	"context"
 	"math"
-	"sync/atomic"
+	"sync"
 )
 
 // The bootstrap addresses may all lead to one stale broker, and a command may exit before the pool has connected to any
@@ -28,26 +28,26 @@ func (c *Cluster) checkAdvertised(k, refresh *task, known int64) {
 	refresh.wait(discovering)
 	others := c.brokersWith(func(b *broker) bool { return b.discovered && !b.bootstrap && c.discovered > 1 })
 
-	var hasReread atomic.Bool
+	var latest int64 // another offset may be ahead only because it was read later than the known one
+	reread := sync.OnceValue(func() *task { return c.beginTask(func(*task) { latest = c.rereadOffset() }) })
 	c.checkEachBroker(k, others[:min(len(others), maxBackgroundDials)], func(b *broker) {
 		c.checkCluster(b.activity.untilNegotiated, b)
-		switch reported := b.activity.negotiatedOffset.Load(); {
-		case known == 0 || reported <= known:
-		case !hasReread.Swap(true) && c.keepsUpWith(reported): // the known offset was only read earlier
-			k.end()
-		default:
-			c.checkCluster(c.base, b)
+		if reported := b.activity.negotiatedOffset.Load(); known > 0 && reported > known {
+			<-reread().running.Done()
+			if reported > latest {
+				c.checkCluster(c.base, b)
+			}
 		}
 	})
 }
 
-// keepsUpWith asks a connected broker for its offset again, and reports whether that has grown to about the given one.
-func (c *Cluster) keepsUpWith(reported int64) bool {
+// rereadOffset asks a connected broker for its offset again. It returns 0 if that fails.
+func (c *Cluster) rereadOffset() int64 {
 	lease, err := c.acquire(c.base, Want{}, math.MaxInt)
 	if err != nil {
-		return false
+		return 0
 	}
 	defer lease.Release()
-	offset, err := lease.appliedOffset()
-	return err == nil && offset > lease.conn.firstOffset() && offset+tolerance >= reported
+	offset, _ := lease.appliedOffset()
+	return offset
 }
