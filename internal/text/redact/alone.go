@@ -87,7 +87,8 @@ func Path(path string) string {
 func isUnexpandedPath(text string) bool {
 	rest := spelling.WithoutUnexpanded(text)
 	start, _, _ := strings.Cut(rest, "/")
-	mayBeSecret := IsRandom(text) || strings.ContainsFunc(start, unicode.IsDigit)
+	isMixedUp := len(rareSequence.FindAllString(text, 2)) == 2
+	mayBeSecret := isMixedUp || strings.ContainsFunc(start, unicode.IsDigit)
 	return spelling.IsUnexpanded(text) && hasOnlyNames(rest) && !mayBeSecret
 }
 

@@ -33,14 +33,14 @@ func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 	require.NoError(t, os.Mkdir("X7y8Z9", 0o700))
 	for _, path := range []string{
 		"", "X7y8Z9", "X7y8Z9/password", "ca.pem", "my Certs/CA.JKS", "C:kafkaca.p12", "/run/secrets/kafkaPassword", "./token", "~/k8s/token", "$HOME/token", `C:\Kafka\token`,
-		"~/.Kafka/password", "~ops/token", "${user.home}/token", "$K8S_DIR/token", "${PASSWORD_FILE}", "$PASSWORD_FILE", "/home/$USER/token", `%USERPROFILE%\token`,
+		"~/k8s/p12store", "~/.Kafka/password", "~ops/token", "${user.home}/token", "$K8S_DIR/token", "${PASSWORD_FILE}", "$PASSWORD_FILE", "/home/$USER/token", `%USERPROFILE%\token`,
 	} {
 		require.Equal(t, path, Path(path))
 	}
 	for path, want := range map[string]string{
 		"changeit": Mark, "pass/word": Mark, "~hunter2": Mark, "/a7Bc+d9/e": "/" + Mark, "X7y8Z9/ca.pem hunter2!": "X7y8Z9/" + Mark, "hunter2 a=/ca.pem": Mark,
 		"$ECRET": Mark, "$Zq7wxv/a": Mark, "$2a$10$abc/def": Mark, "${PASSWORD:-hunter2}": Mark, "~/Zq7wxv!9T": "~/" + Mark,
-		"hunter2${x}": Mark, "${Xy9Zk3QwP0aa}": Mark, "a8/$kq/9x": Mark,
+		"hunter2${x}": Mark, "${Xy9Zk3QwP0aa}": Mark, "a8/$kq/9x": Mark, "$K9X_Q7Z2": Mark, "~k9x2/q7z8w1": Mark,
 	} {
 		require.Equal(t, want, Path(path))
 		require.Equal(t, want, Path(want))
