@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
 // This file reads a JAAS file, which has blocks of the form NAME { MODULE; ... };
@@ -19,7 +21,7 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 	if err != nil {
 		return nil, []*Error{{Reason: err.Error()}}
 	}
-	text = lineEnds.Replace(text)
+	text = textfile.WithLF(text)
 	lineAt := func(remaining int) int { return 1 + strings.Count(text[:len(text)-remaining], "\n") }
 
 	s := &jaasScanner{rest: text}

@@ -36,8 +36,6 @@ const blanks = " \t\f"
 const whySkipped = "as Kafka's Java client does, because its name has a character that is not ASCII, which may be invisible; " +
 	"if the line is a config, type it again in an editor, and if it is a comment, begin it with #"
 
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins. It skips the
 // entries whose names aren't ASCII, and returns the numbers of those lines, unless they look empty.
 //
@@ -50,7 +48,7 @@ func parse(content []byte) (entries map[string]entry, skipped []int, err error) 
 		return nil, nil, err
 	}
 
-	lines := strings.Split(lineEnds.Replace(text), "\n")
+	lines := strings.Split(textfile.WithLF(text), "\n")
 	librdkafka := isLibrdkafka(lines)
 
 	entries = make(map[string]entry)

@@ -53,7 +53,7 @@ func Parse(content []byte) (body ast.Node, mistake *SyntaxError) {
 		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte; save the file as UTF-8"}
 	}
 
-	text = lineEnds.Replace(text)
+	text = textfile.WithLF(text)                      // the parser sometimes counts CRLF as two lines
 	text = strings.ReplaceAll(text, "\n\ufeff", "\n") // each part of a joined file may begin with a byte order mark
 	text, mistake = onlyDocument(text)
 	if mistake != nil {
@@ -61,9 +61,6 @@ func Parse(content []byte) (body ast.Node, mistake *SyntaxError) {
 	}
 	return parseDocument(text)
 }
-
-// lineEnds converts all line breaks to LF, because the parser sometimes counts CRLF as two lines.
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parseDocument parses the result of [onlyDocument].
 func parseDocument(text string) (ast.Node, *SyntaxError) {
@@ -84,7 +81,7 @@ func parseDocument(text string) (ast.Node, *SyntaxError) {
 	}
 }
 
-// syntaxError converts the parser's error about text to one that quotes nothing from the file.
+// syntaxError converts the parser's error to a [SyntaxError] that quotes nothing from the file.
 func syntaxError(text string, err error) *SyntaxError {
 	var syntax yaml.Error
 	if !errors.As(err, &syntax) || syntax.GetToken() == nil {

@@ -38,3 +38,8 @@ func NewReader(r io.Reader) io.Reader { return transform.NewReader(r, decoder())
 // decoder returns a transformer that decodes text according to its byte order mark, and leaves text without one
 // unchanged.
 func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// WithLF converts all line breaks in text to LF.
+func WithLF(text string) string { return lineEnds.Replace(text) }
