@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -50,12 +51,10 @@ func acceptTLS(t *testing.T, protocol string) (ours *lingeringSocket, theirs net
 	return accepted.(*lingeringSocket), theirs
 }
 
-// The test stands in for net/http, which starts a goroutine for each request that it reads. With a single CPU and input that
-// never runs out, those goroutines would have to wait until the reader is preempted.
-func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
-	const requests = 200
-	ours, theirs := acceptTLS(t, "h2")
-	ours.listener.conns.Pacer.MaxCalls = 2000
+// mostWaitingRequests stands in for net/http, which starts a goroutine for each request that it reads. It reads the requests
+// on a single CPU, and returns how many of these goroutines were waiting at once.
+func mostWaitingRequests(t *testing.T, ours io.Reader, theirs io.Writer, requests int) int64 {
+	t.Helper()
 	_, err := theirs.Write(make([]byte, requests))
 	require.NoError(t, err)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -68,8 +67,16 @@ func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
 		mostWaiting = max(mostWaiting, waiting.Add(1))
 		go waiting.Add(-1)
 	}
+	return mostWaiting
+}
 
-	require.Less(t, mostWaiting, int64(requests/4))
+// With input that never runs out, the requests would have to wait until the reader is preempted.
+func TestHTTP2RequestsRunWhileTheClientKeepsSending(t *testing.T) {
+	const requests = 200
+	ours, theirs := acceptTLS(t, "h2")
+	ours.listener.conns.Pacer.MaxCalls = 2000
+
+	require.Less(t, mostWaitingRequests(t, ours, theirs, requests), int64(requests/4))
 }
 
 func TestPauseCountsAlthoughTheSurplusEndsDuringIt(t *testing.T) {
@@ -253,20 +260,8 @@ func TestHTTP2ConnectionWithCreditReadsWithoutAPause(t *testing.T) {
 	c := ours.paced.Load()
 	c.credit.Store(1)
 	const reads = 200
-	_, err := theirs.Write(make([]byte, reads))
-	require.NoError(t, err)
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 
-	var waiting atomic.Int64
-	var mostWaiting int64
-	for range reads {
-		_, err := ours.Read(make([]byte, 1))
-		require.NoError(t, err)
-		mostWaiting = max(mostWaiting, waiting.Add(1))
-		go waiting.Add(-1)
-	}
-
-	require.Greater(t, mostWaiting, int64(reads/10))
+	require.Greater(t, mostWaitingRequests(t, ours, theirs, reads), int64(reads/10))
 	require.Zero(t, c.paused.Load())
 }
 
