@@ -17,7 +17,6 @@ var questions = map[string]struct{ text, screen string }{
 	"ListBrokers":    {"Open the broker overview", "brokers"},
 	"ListPartitions": {"List the broker's partitions", "partitions"},
 	"ListKeys":       {"List the transactional ids", "keys"},
-	"GetCoordinator": {"Explain a key", "explain"},
 }
 
 // addSuggestions adds a link to the answer for each other question in the list, and for a longer timeout.

@@ -27,7 +27,7 @@ var (
 	AsGroup              = change("Ask about the group instead.", "key_type", "GROUP")
 	UnnamedCluster       = change("an empty cluster name", "cluster", "")
 	PlainLookup          = change("a plain lookup", "explain", "false")
-	Explain              = Suggestion{Phrase: "a lookup with explain", RPC: "GetCoordinator", Field: "explain", Values: []string{"true"}}
+	Explain              = change("a lookup with explain", "explain", "true")
 	HealthCheck          = Suggestion{Phrase: "the cluster's health check", RPC: "IsWhole"}
 	BrokerOverview       = Suggestion{Phrase: "the broker overview", RPC: "ListBrokers"}
 	OtherListener        = Suggestion{Phrase: "repeat this check with the client's bootstrap address", Setting: "kafka.brokers"}
