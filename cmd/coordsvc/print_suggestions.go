@@ -22,6 +22,7 @@ var commandWords = map[string]string{
 	"cluster":                "--cluster=",
 	"explain=false":          "coordsvc lookup",
 	"explain=true":           "coordsvc explain",
+	"read_only":              "run coordsvc lookup without --read-only",
 	"kafka.brokers":          "run coordsvc explain with the client's bootstrap address in --kafka-brokers",
 	"kafka.address-map":      "--kafka-address-map ",
 	"IsWhole":                "coordsvc is-whole",

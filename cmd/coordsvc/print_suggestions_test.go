@@ -73,7 +73,9 @@ func allSuggestions() []*coordsvcv1.Suggestion {
 func TestEverySuggestionHasAFieldOrAnRPCAndAFlagOrACommand(t *testing.T) {
 	methods := coordsvcv1.File_coordsvc_v1_coordinators_proto.Services().Get(0).Methods()
 	for _, s := range allSuggestions() {
-		require.Regexp(t, ourWords(), wordsFor(s), s.GetPhrase())
+		if s.GetSetting() != "lookup.read-only" { // no flag turns this setting off
+			require.Regexp(t, ourWords(), wordsFor(s), s.GetPhrase())
+		}
 
 		exists := s.GetSetting() != ""
 		for i := range methods.Len() {

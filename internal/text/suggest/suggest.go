@@ -28,6 +28,8 @@ var (
 	UnnamedCluster       = change("an empty cluster name", "cluster", "")
 	PlainLookup          = change("a plain lookup", "explain", "false")
 	Explain              = change("a lookup with explain", "explain", "true")
+	NotReadOnly          = change("repeat the lookup without read-only", "read_only", "false")
+	ReadOnlySettingOff   = Suggestion{Phrase: "turn off lookup.read-only", Setting: "lookup.read-only", Values: []string{"false"}}
 	HealthCheck          = Suggestion{Phrase: "the cluster's health check", RPC: "IsWhole"}
 	BrokerOverview       = Suggestion{Phrase: "the broker overview", RPC: "ListBrokers"}
 	OtherListener        = Suggestion{Phrase: "repeat this check with the client's bootstrap address", Setting: "kafka.brokers"}
@@ -35,7 +37,7 @@ var (
 	// Fixed lists all of the above but Timeout.
 	Fixed = []Suggestion{
 		NotStrict, IgnoreQuorum, IgnorePartitionCount, IgnoreSomeTopics, AsTransaction, AsGroup, UnnamedCluster, PlainLookup,
-		Explain, HealthCheck, BrokerOverview, OtherListener,
+		Explain, NotReadOnly, ReadOnlySettingOff, HealthCheck, BrokerOverview, OtherListener,
 	}
 )
 
