@@ -2,7 +2,7 @@ package rpc
 
 import (
 	"cmp"
-	"encoding/json"
+	"encoding/json/v2"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,6 +76,10 @@ func withSuggestions(err error, candidates []suggest.Suggestion) error {
 	if found == nil {
 		return err
 	}
-	text, _ := json.Marshal(found) // they contain only strings
+	var list []suggest.Suggestion // unlike the API's message, it keeps its empty fields in JSON, as a response does
+	for _, s := range found {
+		list = append(list, suggest.Suggestion{Phrase: s.GetPhrase(), RPC: s.GetRpc(), Field: s.GetField(), Setting: s.GetSetting(), Values: s.GetValues()})
+	}
+	text, _ := json.Marshal(list) // they contain only strings
 	return withMetadata(err, "", suggestions.MetadataKey, string(text))
 }

@@ -12,8 +12,11 @@ import (
 // A Suggestion is a change to the request, another question to ask, or a setting to change. The message Suggestion of the
 // API documents the fields.
 type Suggestion struct {
-	Phrase, RPC, Field, Setting string
-	Values                      []string
+	Phrase  string   `json:"phrase"`
+	RPC     string   `json:"rpc"`
+	Field   string   `json:"field"`
+	Setting string   `json:"setting"`
+	Values  []string `json:"values"`
 }
 
 // These suggestions are the same in every response, except that the service fills in the value of Timeout.
