@@ -36,8 +36,11 @@ func In(text string, candidates []suggest.Suggestion) (found []*coordsvcv1.Sugge
 			found = append(found, &coordsvcv1.Suggestion{Phrase: c.Phrase, Rpc: c.RPC, Field: c.Field, Setting: c.Setting, Values: c.Values})
 		}
 	}
+	slices.SortFunc(found, byPhrase)
 	return found
 }
+
+func byPhrase(a, b *coordsvcv1.Suggestion) int { return strings.Compare(a.GetPhrase(), b.GetPhrase()) }
 
 func hasPhrase(phrase string) func(*coordsvcv1.Suggestion) bool {
 	return func(s *coordsvcv1.Suggestion) bool { return s.GetPhrase() == phrase }
@@ -51,11 +54,18 @@ func Attach(resp proto.Message, candidates []suggest.Suggestion) {
 			texts.WriteString(text + "\n")
 			return text
 		})
-		list := m.Mutable(m.Descriptor().Fields().ByName("suggestions")).List()
-		for _, s := range In(texts.String(), candidates) {
-			if !slices.ContainsFunc(attached, hasPhrase(s.GetPhrase())) {
-				list.Append(protoreflect.ValueOfMessage(s.ProtoReflect()))
+		all := slices.Clone(attached)
+		for _, s := range slices.Concat(In(texts.String(), candidates), Of(m.Interface())) {
+			if !slices.ContainsFunc(all, hasPhrase(s.GetPhrase())) {
+				all = append(all, s)
 			}
+		}
+		slices.SortFunc(all, byPhrase)
+
+		list := m.Mutable(m.Descriptor().Fields().ByName("suggestions")).List()
+		list.Truncate(0)
+		for _, s := range all {
+			list.Append(protoreflect.ValueOfMessage(s.ProtoReflect()))
 		}
 	})
 }
