@@ -32,6 +32,9 @@ func (s *CoordinatorService) suggest(req clusterRequest, timeout time.Duration, 
 	if found, ok := resp.(*coordsvcv1.FindCoordinatorsResponse); ok && found.GetFailed() > 0 {
 		suggestions.AttachToErrors(found.GetResults(), s.candidates(req, timeout))
 	}
+	if found, ok := resp.(*coordsvcv1.GetCoordinatorResponse); ok && found.GetResult().GetError() != nil {
+		suggestions.AttachToErrors([]*coordsvcv1.CoordinatorResult{found.GetResult()}, s.candidates(req, timeout))
+	}
 	if !IsLookup(req) { // a plain lookup has advice only in its errors
 		suggestions.Attach(resp, s.candidates(req, timeout))
 	}
