@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
 // quotaCountsFor is how long the pool keeps blaming timeouts on a client quota after the broker's throttling has ended.
@@ -26,7 +28,7 @@ func (e *QuotaError) Unwrap() error { return e.timeout }
 
 // Advice says what to do, in lower case and without a period.
 func (e *QuotaError) Advice() string {
-	return fmt.Sprintf("allow a longer timeout, or raise the quota for coordsvc's user or for client id %q if the broker has spare capacity", e.clientID)
+	return fmt.Sprintf("allow %s, or raise the quota for coordsvc's user or for client id %q if the broker has spare capacity", suggest.Timeout.Phrase, e.clientID)
 }
 
 // NameQuota points out a client quota as the likely cause of a timeout. If a broker that matches the [Want] has just

@@ -39,7 +39,7 @@ func (b *broker) slowDNSError() *BrokerError {
 
 	if b.lastSlowDNSError == nil || !b.lastSlowDNSError.Time.Equal(since) {
 		cause := fmt.Errorf("%w: %w", ErrStillConnecting, &dns.Error{Name: name})
-		b.lastSlowDNSError = newBrokerError(&Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(cause, dns.Advice)}, since)
+		b.lastSlowDNSError = newBrokerError(&Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(cause, dns.Advice.Text)}, since)
 	}
 
 	return b.lastSlowDNSError

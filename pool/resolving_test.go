@@ -80,7 +80,7 @@ func TestProxyConnectionToleratesSlowDNSAndReportsDNSFailures(t *testing.T) {
 		}
 
 		require.NoError(t, try(dnstest.Slow(5*time.Second, "10.0.0.1")))
-		requireKind(t, try(dnstest.Dead), Unreachable, "DNS did not resolve proxy", dns.Advice)
+		requireKind(t, try(dnstest.Dead), Unreachable, "DNS did not resolve proxy", dns.Advice.Text)
 		requireKind(t, try(dnstest.Slow(5*time.Second)), Unreachable, "no such host", "correct kafka.proxy")
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"net/url"
 	"path/filepath"
 	"regexp"
@@ -19,7 +20,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
@@ -59,15 +59,28 @@ func TestNoTextOfTheServiceNamesAFlagOrACommandOfOurs(t *testing.T) {
 	require.NotZero(t, checked)
 }
 
-func allSuggestions() []*coordsvcv1.Suggestion {
-	all := slices.Concat(suggest.Fixed, []suggest.Suggestion{
-		suggest.Timeout, suggest.IgnoreTopics([]string{"-a", "b"}), suggest.IgnoreBrokers([]int32{1, 2}), suggest.PartitionsOf(2),
-	})
-	var text strings.Builder
-	for _, s := range all {
-		text.WriteString(s.Phrase + "\n")
+func allSuggestions() (all []*coordsvcv1.Suggestion) {
+	for _, s := range exampleSuggestions {
+		all = append(all, &coordsvcv1.Suggestion{Phrase: s.Phrase, Rpc: s.RPC, Field: s.Field, Setting: s.Setting, Values: s.Values})
 	}
-	return suggestions.In(text.String(), all)
+	return all
+}
+
+func TestEverySuggestionHasAnExample(t *testing.T) {
+	file, err := parser.ParseFile(token.NewFileSet(), "../../internal/text/suggest/suggest.go", nil, parser.SkipObjectResolution)
+	require.NoError(t, err)
+	ast.FileExports(file)
+
+	var names []string
+	for node := range ast.Preorder(file) {
+		switch node := node.(type) {
+		case *ast.ValueSpec:
+			names = append(names, node.Names[0].Name)
+		case *ast.FuncDecl:
+			names = append(names, node.Name.Name)
+		}
+	}
+	require.ElementsMatch(t, names, slices.Collect(maps.Keys(exampleSuggestions)), "add the suggestion to exampleSuggestions")
 }
 
 func TestEverySuggestionHasAFieldOrAnRPCAndAFlagOrACommand(t *testing.T) {
@@ -86,7 +99,8 @@ func TestEverySuggestionHasAFieldOrAnRPCAndAFlagOrACommand(t *testing.T) {
 		require.True(t, exists, s.GetPhrase())
 
 		for _, other := range allSuggestions() {
-			require.Equal(t, other.GetPhrase() == s.GetPhrase(), strings.Contains(other.GetPhrase(), s.GetPhrase()), "one phrase contains another")
+			isPart := s.GetPhrase() != "" && other.GetPhrase() != s.GetPhrase() && strings.Contains(other.GetPhrase(), s.GetPhrase())
+			require.False(t, isPart, "%q contains %q", other.GetPhrase(), s.GetPhrase())
 		}
 	}
 }

@@ -25,7 +25,6 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/suggestions"
-	"github.com/coordsvc/coordsvc/internal/testkit/suggesttest"
 )
 
 // This file plays a program that follows suggestions as docs/rest.md says.
@@ -113,10 +112,10 @@ type program struct {
 func (p *program) call(c apiCall) (proto.Message, error) {
 	resp, err := p.send(p.service, p.t, c)
 	if err != nil {
-		require.Empty(p.t, suggesttest.MismatchesOfError(err), c)
+		require.Empty(p.t, mismatchesOfError(err), c)
 		return nil, err
 	}
-	require.Empty(p.t, suggesttest.Mismatches(resp), c)
+	require.Empty(p.t, mismatchesOf(resp), c)
 	return resp, nil
 }
 
@@ -160,9 +159,7 @@ func offersOf(resp proto.Message, err error) (all []offer) {
 	for _, result := range resultsOf(resp) {
 		add(result.GetKey(), suggestions.Of(result))
 	}
-	if whole, ok := resp.(interface {
-		GetSuggestions() []*coordsvcv1.Suggestion
-	}); ok {
+	if whole, ok := resp.(suggestionHolder); ok {
 		add("", whole.GetSuggestions())
 	}
 	return all

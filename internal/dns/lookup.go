@@ -12,6 +12,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
 // queryTimeout is only a backstop, because the resolver has its own timeouts. It is long, because a dead name server
@@ -19,7 +21,7 @@ import (
 const queryTimeout = time.Minute
 
 // Advice says what to do about an [Error].
-const Advice = "check the name servers in /etc/resolv.conf, or allow a longer timeout if they are only slow"
+var Advice = suggest.Say("check the name servers in /etc/resolv.conf, or allow ", suggest.Timeout, " if they are only slow")
 
 // An Error means that DNS gave no answer: it neither resolved the name, nor said that the name doesn't exist. So the
 // server with that name may well be healthy.

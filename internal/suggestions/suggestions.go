@@ -1,5 +1,5 @@
-// Package suggestions adds suggestions to the responses and errors of the API, and lets a client put its own words in
-// place of their phrases. Package suggest says what can be suggested.
+// Package suggestions converts suggestions to the messages of the API, and lets a client put its own words in place of their
+// phrases. Package suggest says what can be suggested.
 package suggestions
 
 import (
@@ -24,67 +24,24 @@ const MetadataKey = "suggestions"
 // adviceFields are the fields that can refer to a suggestion. Others, such as message, may quote a user's key.
 var adviceFields = []protoreflect.Name{"advice", "action", "cause", "effects", "headline", "not_seen", "problem", "warning", "warnings"}
 
-type holder interface {
-	GetSuggestions() []*coordsvcv1.Suggestion
-}
-
-// In returns the candidates that the text refers to, each only once.
-func In(text string, candidates []suggest.Suggestion) (found []*coordsvcv1.Suggestion) {
-	for _, c := range candidates {
-		isMentioned := strings.Contains(text, c.Phrase) && replace(text, c.Phrase, "") != text
-		if isMentioned && !slices.ContainsFunc(found, hasPhrase(c.Phrase)) {
-			found = append(found, &coordsvcv1.Suggestion{Phrase: c.Phrase, Rpc: c.RPC, Field: c.Field, Setting: c.Setting, Values: c.Values})
+// ToProto converts suggestions to the API's messages. longerTimeout is the value of [suggest.Timeout] for this call.
+func ToProto(set suggest.Set, longerTimeout []string) (list []*coordsvcv1.Suggestion) {
+	for _, s := range set {
+		if s.Field == suggest.Timeout.Field {
+			s.Values = longerTimeout
 		}
+		list = append(list, &coordsvcv1.Suggestion{Phrase: s.Phrase, Rpc: s.RPC, Field: s.Field, Setting: s.Setting, Values: s.Values})
 	}
-	slices.SortFunc(found, byPhrase)
-	return found
-}
-
-func byPhrase(a, b *coordsvcv1.Suggestion) int { return strings.Compare(a.GetPhrase(), b.GetPhrase()) }
-
-func hasPhrase(phrase string) func(*coordsvcv1.Suggestion) bool {
-	return func(s *coordsvcv1.Suggestion) bool { return s.GetPhrase() == phrase }
-}
-
-// Attach gives each message in resp that has the field suggestions the candidates that its texts refer to.
-func Attach(resp proto.Message, candidates []suggest.Suggestion) {
-	eachHolder(resp.ProtoReflect(), func(m protoreflect.Message, attached []*coordsvcv1.Suggestion) {
-		var texts strings.Builder
-		editAdvice(m, func(text string) string {
-			texts.WriteString(text + "\n")
-			return text
-		})
-		all := slices.Clone(attached)
-		for _, s := range slices.Concat(In(texts.String(), candidates), Of(m.Interface())) {
-			if !slices.ContainsFunc(all, hasPhrase(s.GetPhrase())) {
-				all = append(all, s)
-			}
-		}
-		slices.SortFunc(all, byPhrase)
-
-		list := m.Mutable(m.Descriptor().Fields().ByName("suggestions")).List()
-		list.Truncate(0)
-		for _, s := range all {
-			list.Append(protoreflect.ValueOfMessage(s.ProtoReflect()))
-		}
-	})
-}
-
-// AttachToErrors is [Attach] for the keys that have failed. Thousands of keys can fail for one reason, so only the first
-// error for each reason gets suggestions.
-func AttachToErrors(results []*coordsvcv1.CoordinatorResult, candidates []suggest.Suggestion) {
-	seen := map[string]bool{}
-	for _, result := range results {
-		if e := result.GetError(); e != nil && !seen[e.GetReason()] {
-			seen[e.GetReason()] = true
-			e.Suggestions = In(e.GetMessage(), candidates)
-		}
-	}
+	return list
 }
 
 // Of returns all suggestions in a response.
 func Of(resp proto.Message) (all []*coordsvcv1.Suggestion) {
-	eachHolder(resp.ProtoReflect(), func(_ protoreflect.Message, list []*coordsvcv1.Suggestion) { all = append(all, list...) })
+	eachMessage(resp.ProtoReflect(), func(m protoreflect.Message) {
+		if s, ok := m.Interface().(*coordsvcv1.Suggestion); ok {
+			all = append(all, s)
+		}
+	})
 	return all
 }
 
@@ -119,22 +76,10 @@ func replace(text string, pairs ...string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// Reword applies [Replacer] to the texts of a response.
+// Reword applies [Replacer] to the adviceFields of a response.
 func Reword(resp proto.Message, wordsFor func(*coordsvcv1.Suggestion) string) {
-	editAdvice(resp.ProtoReflect(), Replacer(Of(resp), wordsFor))
-}
-
-func eachHolder(root protoreflect.Message, visit func(protoreflect.Message, []*coordsvcv1.Suggestion)) {
-	eachMessage(root, func(m protoreflect.Message) {
-		if h, ok := m.Interface().(holder); ok {
-			visit(m, h.GetSuggestions())
-		}
-	})
-}
-
-// editAdvice passes each text in the adviceFields through edit.
-func editAdvice(root protoreflect.Message, edit func(string) string) {
-	eachMessage(root, func(m protoreflect.Message) {
+	edit := Replacer(Of(resp), wordsFor)
+	eachMessage(resp.ProtoReflect(), func(m protoreflect.Message) {
 		for _, name := range adviceFields {
 			switch field := m.Descriptor().Fields().ByName(name); {
 			case field == nil || !m.Has(field):

@@ -11,16 +11,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
-func TestPhraseInAQuotedKeyIsNeitherSuggestedNorReworded(t *testing.T) {
+func TestPhraseInAQuotedKeyIsNotReworded(t *testing.T) {
 	for _, s := range []suggest.Suggestion{suggest.Timeout, suggest.NotStrict, suggest.IgnoreTopics([]string{"a", "b"})} {
 		for _, key := range []string{s.Phrase, "for " + s.Phrase + " only", `"` + s.Phrase, `\` + s.Phrase + `\`} {
 			grant := "Grant DESCRIBE on GROUP " + strconv.Quote(key) + " to coordsvc."
-			onlyKey := &coordsvcv1.Explanation{Advice: grant}
-			suggestions.Attach(onlyKey, []suggest.Suggestion{s})
-			require.Empty(t, onlyKey.GetSuggestions(), key)
-
-			both := &coordsvcv1.Explanation{Advice: grant + " Use " + s.Phrase + ". " + grant}
-			suggestions.Attach(both, []suggest.Suggestion{s})
+			both := &coordsvcv1.Explanation{Advice: grant + " Use " + s.Phrase + ". " + grant, Suggestions: []*coordsvcv1.Suggestion{{Phrase: s.Phrase}}}
 			suggestions.Reword(both, func(*coordsvcv1.Suggestion) string { return "--flag" })
 			require.Equal(t, grant+" Use --flag. "+grant, both.GetAdvice())
 		}

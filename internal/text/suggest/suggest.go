@@ -1,5 +1,5 @@
 // Package suggest lists what the service can suggest to its callers. A text refers to a suggestion by its phrase, which
-// names no flag and no command, and the response carries the suggestion as data (see package suggestions).
+// names no flag and no command. An [Advice] carries both from the code that decides on the advice to the response.
 package suggest
 
 import (
@@ -37,11 +37,9 @@ var (
 	BrokerOverview       = Suggestion{Phrase: "the broker overview", RPC: "ListBrokers"}
 	OtherListener        = Suggestion{Phrase: "repeat this check with the client's bootstrap address", Setting: "kafka.brokers"}
 
-	// Fixed lists all of the above but Timeout.
-	Fixed = []Suggestion{
-		NotStrict, IgnoreQuorum, IgnorePartitionCount, IgnoreSomeTopics, AsTransaction, AsGroup, UnnamedCluster, PlainLookup,
-		Explain, NotReadOnly, ReadOnlySettingOff, HealthCheck, BrokerOverview, OtherListener,
-	}
+	// These suggestions have no phrase, so a client shows them below the advice.
+	ThenCheckHealth      = Suggestion{RPC: "IsWhole"}
+	ThenListTransactions = Suggestion{RPC: "ListKeys", Field: "key_type", Values: []string{"TRANSACTION"}}
 )
 
 func change(phrase, field string, values ...string) Suggestion {
@@ -66,4 +64,9 @@ func IgnoreBrokers(nodes []int32) Suggestion {
 // PartitionsOf suggests listing the partitions of a broker.
 func PartitionsOf(node int32) Suggestion {
 	return Suggestion{Phrase: fmt.Sprintf("list broker %d's partitions", node), RPC: "ListPartitions", Field: "node_ids", Values: []string{fmt.Sprint(node)}}
+}
+
+// AddressMap suggests a value for the setting kafka.address-map. The value is also the phrase.
+func AddressMap(value string) Suggestion {
+	return Suggestion{Phrase: value, Setting: "kafka.address-map", Values: strings.Split(value, ",")}
 }

@@ -52,7 +52,7 @@ func adviseOnLogin(err error, advice string) error {
 		advice = "a new password, or a restart of coordsvc, ends the pause at once"
 	}
 	if dns.Failed(err) {
-		advice = dns.Advice
+		advice = dns.Advice.Text
 	}
 	return Advise(credentialsError{asPrintable(err)}, advice)
 }

@@ -29,7 +29,7 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 		if err != nil {
 			advice := "start the proxy, or correct kafka.proxy"
 			if dns.Failed(err) {
-				advice = dns.Advice
+				advice = dns.Advice.Text
 			}
 			return nil, Advise(fmt.Errorf("cannot connect to the proxy %s (%w)", at.Host, ioCause(at.Host, err)), advice)
 		}

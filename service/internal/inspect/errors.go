@@ -3,6 +3,7 @@ package inspect
 import (
 	"fmt"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -13,9 +14,12 @@ func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.W
 
 // A FilterError says that the caller named a broker that is not running, or a partition that the topic does not have.
 // Field is the field of the request that names it.
-type FilterError struct{ Field, Problem string }
+type FilterError struct {
+	Field   string
+	Problem suggest.Advice
+}
 
-func (e *FilterError) Error() string { return e.Problem }
+func (e *FilterError) Error() string { return e.Problem.Text }
 
 // A codeError is a Kafka error code from a response, as a Go error.
 type codeError kafkawire.ErrorCode

@@ -81,20 +81,20 @@ func (signs resizeSigns) withdrawUnconfirmed(all []Explanation) {
 func (e *Explanation) whyUnconfirmed() partitions.Broker {
 	var (
 		mismatch = "the lookup did not return the leader of its partition"
-		caution  = " Don't restart any broker until " + suggest.HealthCheck.Phrase + " passes, because partitions may have been added to the internal topic."
+		caution  = suggest.Say(" Don't restart any broker until ", suggest.HealthCheck, " passes, because partitions may have been added to the internal topic.")
 	)
 
 	why := partitions.Broker{State: partitions.BrokerNotChecked}
 	switch err := e.Found.ownTopicErr; {
 	case err != nil:
 		why.Cause = mismatch + ", and the request to find out why failed: " + reason(err)
-		why.Advice = failed(err).Advice() + caution
+		why.Advice = suggest.Say(failed(err).Advice(), caution)
 	case e.showsResize():
 		why.Cause = mismatch + ", and the call ran out of time before it could rule out a leader election"
-		why.Advice = "Try again with " + suggest.Timeout.Phrase + "." + caution
+		why.Advice = suggest.Say("Try again with ", suggest.Timeout, ".", caution)
 	default:
 		why.Cause = "the brokers disagree about the leader of its partition"
-		why.Advice = "Try again in a few seconds. If this persists, a broker has stale metadata, so run " + suggest.HealthCheck.Phrase + " and check the brokers' logs."
+		why.Advice = suggest.Say("Try again in a few seconds. If this persists, a broker has stale metadata, so run ", suggest.HealthCheck, " and check the brokers' logs.")
 	}
 	return why
 }

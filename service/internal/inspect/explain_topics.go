@@ -81,7 +81,10 @@ func readingGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the group reads all of its topics", Cause: why}
 }
 
-var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; " + suggest.HealthCheck.Phrase + " checks the leaders of all topics"})
+var tooManyTopics = readingGap(Cause{
+	Text:       "it has more than 100 topics, and explain checks only the first 100; " + suggest.HealthCheck.Phrase + " checks the leaders of all topics",
+	suggestion: &suggest.HealthCheck,
+})
 
 var tooManyKeys = &Gap{
 	Kind: GapDescription, Fact: "whether the groups read all of their topics",

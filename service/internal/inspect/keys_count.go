@@ -234,6 +234,7 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with " + suggest.Timeout.Phrase
+		cause.suggestion = &suggest.Timeout
 	}
 	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + qualifier, Cause: cause, Topic: t, Brokers: brokers}
 }

@@ -86,7 +86,7 @@ func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice strin
 	b = o.Broker()
 	e := new(Evidence)
 	e.Set(2, b)
-	return b, b.Advice + e.Outage(nil).Advice()
+	return b, b.Advice.Text + e.Outage(nil).Advice().Text
 }
 
 func TestEachBrokerFailureGetsTheRightDiagnosis(t *testing.T) {

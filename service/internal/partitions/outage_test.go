@@ -8,7 +8,7 @@ import (
 
 func TestAdviceDuringAZooKeeperBackoffPutsZooKeeperBeforeAnyRestart(t *testing.T) {
 	e := &Evidence{ZooKeeperInDoubt: true, brokers: map[int32]Broker{2: {State: BrokerSilent, Remedy: CheckProcess}}}
-	require.Regexp(t, `^Check that ZooKeeper is up before you stop any broker\. Then .*broker 2`, e.Outage(nil).Advice())
+	require.Regexp(t, `^Check that ZooKeeper is up before you stop any broker\. Then .*broker 2`, e.Outage(nil).Advice().Text)
 }
 
 func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
@@ -62,7 +62,7 @@ func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := &Evidence{Voters: c.voters, Behind: c.behind, Frozen: c.frozen, ZooKeeperInDoubt: c.zooKeeper, brokers: c.brokers}
-			require.Equal(t, c.want, e.Outage(c.ignored).Advice())
+			require.Equal(t, c.want, e.Outage(c.ignored).Advice().Text)
 		})
 	}
 }

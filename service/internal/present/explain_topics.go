@@ -3,8 +3,8 @@ package present
 import (
 	"fmt"
 
-	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
@@ -19,14 +19,14 @@ func missingProblem(d *inspect.Description) keyProblem {
 	if d.Unassigned {
 		return keyProblem{
 			text: "has no assigned " + assignedNoun(d) + "s, and subscribes to " + topics,
-			advice: "Create " + theTopic + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing. " +
-				"After a deletion, " + recreate,
+			advice: suggest.Say("Create " + theTopic + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing. " +
+				"After a deletion, " + recreate),
 		}
 	}
 
 	return keyProblem{
 		text:   "still has partitions of " + topics,
-		advice: "If the deletion was intended, update the members' subscriptions. If it was a mistake, " + recreate,
+		advice: suggest.Say("If the deletion was intended, update the members' subscriptions. If it was a mistake, " + recreate),
 	}
 }
 
@@ -37,9 +37,8 @@ func leaderlessProblem(d *inspect.Description) keyProblem {
 	}
 
 	return keyProblem{
-		text:      fmt.Sprintf("%s %s, which %s no working leader", effect, partitionsText(d.Leaderless), english.Form(d.Leaderless.Count, "has", "have")),
-		advice:    "Find out which brokers are failing, and bring them back. The consumers then go on by themselves, so restarting them will not help.",
-		questions: []*coordsvcv1.Suggestion{{Rpc: "IsWhole"}},
+		text:   fmt.Sprintf("%s %s, which %s no working leader", effect, partitionsText(d.Leaderless), english.Form(d.Leaderless.Count, "has", "have")),
+		advice: suggest.Say("Find out which brokers are failing, and bring them back. The consumers then go on by themselves, so restarting them will not help.", suggest.ThenCheckHealth),
 	}
 }
 
@@ -75,9 +74,9 @@ func unownedProblem(u inspect.Unowned) keyProblem {
 
 	return keyProblem{
 		text: fmt.Sprintf("has %s that %s not assigned to any subscribed member at the moment", partitionsText(u.SomePartitions), english.Form(u.Count, "is", "are")),
-		advice: "Nothing is wrong if a cooperative rebalance is still moving the partitions, or if a custom assignor leaves them out on purpose. " +
+		advice: suggest.Say("Nothing is wrong if a cooperative rebalance is still moving the partitions, or if a custom assignor leaves them out on purpose. " +
 			cause + " If this persists, " + action +
-			" First check auto.offset.reset: with latest, a consumer without a committed offset skips the records that are waiting.",
+			" First check auto.offset.reset: with latest, a consumer without a committed offset skips the records that are waiting."),
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -18,7 +19,7 @@ func metadataOutdated(s *Stop) *Reason {
 	}
 	return &Reason{
 		Message:      s.facts.Gaps[n].Cause.Text,
-		Advice:       "Try again in a few seconds. If this persists, check the network between the brokers and the controllers.",
+		Advice:       suggest.Say("Try again in a few seconds. If this persists, check the network between the brokers and the controllers."),
 		WaitingHelps: true,
 		cause:        "every reachable broker has stale metadata",
 	}
@@ -35,7 +36,7 @@ func diskFailed(s *Stop) *Reason {
 
 func (s *Stop) repairDisks(message string) *Reason {
 	return &Reason{
-		Message: message, Advice: partitions.DiskAdvice(s.failedDisks), Brokers: s.failedDisks,
+		Message: message, Advice: suggest.Say(partitions.DiskAdvice(s.failedDisks)), Brokers: s.failedDisks,
 		cause: english.Form(len(s.failedDisks), "a disk has", "disks have") + " failed on " + english.Brokers(s.failedDisks),
 	}
 }
@@ -63,14 +64,15 @@ func notServed(s *Stop) *Reason {
 	}
 	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
 	some := english.Some(names, maxNamed, len(names))
+	advice := suggest.Say(partitions.NotServedAdvice(leaders, len(names)))
 	r := &Reason{
-		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders, len(names)), Brokers: leaders,
+		Message: partitions.NotServedProblem(leaders, some), Advice: advice, Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
 		effects: []string{"there is no working coordinator for the ids that hash to " + some},
-		action:  partitions.NotServedAdvice(leaders, len(names)),
+		action:  advice,
 	}
 	if !s.whole {
-		r.Advice += " If this is the only reason listed, stopping the broker breaks nothing else."
+		r.Advice = suggest.Say(advice, " If this is the only reason listed, stopping the broker breaks nothing else.")
 	}
 	return r
 }

@@ -40,11 +40,11 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	return stopped
 }
 
-// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. brokerText is how the
+// goOnWithout returns the advice to proceed with --ignore-broker, or no advice if that flag would not help. brokerText is how the
 // advice refers to the brokers, such as "broker 3" or "them".
-func (r *Report) goOnWithout(brokerText string) string {
+func (r *Report) goOnWithout(brokerText string) suggest.Advice {
 	if r.ignorable == nil {
-		return ""
+		return suggest.Advice{}
 	}
 
 	state := "stay under-replicated"
@@ -55,7 +55,7 @@ func (r *Report) goOnWithout(brokerText string) string {
 		state = "stay under-replicated, and some writes will keep failing"
 	}
 
-	return fmt.Sprintf("You can add %s to proceed without %s. Any affected partitions will then %s.", suggest.IgnoreBrokers(r.ignorable).Phrase, brokerText, state)
+	return suggest.Say("You can add ", suggest.IgnoreBrokers(r.ignorable), " to proceed without ", brokerText, ". Any affected partitions will then ", state, ".")
 }
 
 // awaitsLeader reports whether the is-whole command must wait for p to get a leader. That is the case if p has no leader,

@@ -151,7 +151,7 @@ func TestOkToStopAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 		seen[got.Verdict]++
 		require.Equal(t, m.stop(stopping), got.Verdict, "%+v: %s", m, got.Message)
 		if got.Verdict != Safe {
-			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
+			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice.Text)
 		}
 
 		checkSummary(t, got)
@@ -173,7 +173,7 @@ func TestIsWholeAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 
 			require.Equal(t, m.healthy(), got.Verdict == Safe, "%+v: %s", m, got.Message)
 			require.Equal(t, m.writesFail(), got.IsOutage(), "%+v: %s", m, got.Message)
-			require.Equal(t, heals, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
+			require.Equal(t, heals, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice.Text)
 			checkSummary(t, got)
 
 			if heals && !m.lags() {

@@ -41,7 +41,7 @@ func votersNotConfirmed(s *Stop) *Reason {
 
 	names := english.Nodes(nodes, nodes)
 	fact := "whether " + names + english.Form(len(nodes), " is", " are") + " still running"
-	r := notChecked(fact, "the check ended before the quorum leader reported a new fetch from "+names, "Try again with "+suggest.Timeout.Phrase+".")
+	r := notChecked(fact, "the check ended before the quorum leader reported a new fetch from "+names, suggest.Say("Try again with ", suggest.Timeout, "."))
 	r.Brokers = nodes
 	return r
 }
@@ -148,16 +148,16 @@ func (s *Stop) waitForVoters(message string) *Reason {
 		repair := "Use kafka-metadata-quorum.sh to remove " + names + " from the quorum and add " + english.Form(len(replaced), "it", "them") + " back. " +
 			"Run it with \"describe --status\" to get the controller's old directory id, and pass that id to \"remove-controller\". Then run \"add-controller\" on the controller's own host."
 		return &Reason{
-			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose directory id has changed. " + repair,
-			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: repair,
+			Message: message, Brokers: replaced, Advice: suggest.Say("The quorum no longer counts ", names, ", whose directory id has changed. ", repair),
+			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: suggest.Say(repair),
 		}
 	}
 
 	names := english.Nodes(nodes, nodes)
 	r := &Reason{
-		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " is up and has", " are up and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
+		Message: message, Advice: suggest.Say("Wait until ", names, english.Form(len(nodes), " is up and has", " are up and have"), " caught up."), Brokers: nodes, WaitingHelps: true,
 		cause:  names + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader",
-		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
+		action: suggest.Say("Start ", names, english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have"), " caught up."),
 	}
 
 	if s.outageCoversAll {
@@ -211,7 +211,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(s.unplacedVoters()) + " is in the rack that you named, taking that rack down would break the quorum"
-	return s.askForIDs(message, "a controller may be in this rack", "If you know which nodes are in the rack, pass their ids instead of the rack.")
+	return s.askForIDs(message, "a controller may be in this rack", suggest.Say("If you know which nodes are in the rack, pass their ids instead of the rack."))
 }
 
 // hostMayHaveVoter returns a reason if stopping a host could break the controller quorum.
@@ -223,7 +223,7 @@ func hostMayHaveVoter(s *Stop) *Reason {
 	return s.askForIDs(message, "a controller may run on this host", idsInsteadOfHost)
 }
 
-const idsInsteadOfHost = "If you know which nodes will stop, pass their ids instead of the host."
+var idsInsteadOfHost = suggest.Say("If you know which nodes will stop, pass their ids instead of the host.")
 
 // hostMayHaveBroker returns a reason if a broker that can't stop may run on a controller's host.
 func hostMayHaveBroker(s *Stop) *Reason {
@@ -238,21 +238,21 @@ func hostMayHaveBroker(s *Stop) *Reason {
 	}
 
 	r.steps = append(slices.Clone(blocked.remedies), idsInsteadOfHost)
-	r.Advice = joinSteps(r.steps...)
-	r.action = joinSteps(blocked.Summary().Action, idsInsteadOfHost)
+	r.Advice = suggest.Join(r.steps...)
+	r.action = suggest.Join(blocked.Summary().Action, idsInsteadOfHost)
 	r.effects = []string{blocked.answer("") + ", because " + blocked.Cause}
 	return r
 }
 
 // askForIDs returns a reason whose advice is to name the nodes by their ids, or to wait for the lagging voters if there are
 // any.
-func (s *Stop) askForIDs(message, cause, byID string) *Reason {
+func (s *Stop) askForIDs(message, cause string, byID suggest.Advice) *Reason {
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: cause}
 	}
 	r := s.waitForVoters(message)
-	r.Advice += " " + byID
-	r.action += " " + byID
+	r.Advice = suggest.Join(r.Advice, byID)
+	r.action = suggest.Join(r.action, byID)
 	return r
 }
 
@@ -265,7 +265,7 @@ func quorumSilent(s *Stop) *Reason {
 	if !q.Silent {
 		advice := q.NotSeen.Advice()
 		if q.NotSeen.Closed {
-			advice += " If it does, check the controllers manually, and then rerun with " + suggest.IgnoreQuorum.Phrase + "."
+			advice = suggest.Say(advice, " If it does, check the controllers manually, and then rerun with ", suggest.IgnoreQuorum, ".")
 		}
 		return notChecked("the controller quorum", q.NotSeen.Text, advice)
 	}
@@ -289,11 +289,11 @@ func quorumNotSeen(s *Stop) *Reason {
 	}
 	r := &Reason{Message: "it could not check the controller quorum", covers: gapsOfKind(inspect.GapQuorum)}
 	if why.MissingACL == (inspect.ACL{}) {
-		r.Advice = "Check the controllers manually, and then rerun with " + suggest.IgnoreQuorum.Phrase + "."
+		r.Advice = suggest.Say("Check the controllers manually, and then rerun with ", suggest.IgnoreQuorum, ".")
 		r.effects = []string{why.Text}
 		return r
 	}
-	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or accept the risk with " + suggest.IgnoreQuorum.Phrase + ". " + suggest.NotStrict.Phrase
+	r.Advice = suggest.Say(english.Capitalized(why.For(s.IAM).Text), ", or accept the risk with ", suggest.IgnoreQuorum, ". ", suggest.NotStrict)
 	return r
 }
 

@@ -116,19 +116,18 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 
 	deniedAndUnsafe := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), onlyReplica, lagging)
 	require.Equal(t, Wait, deniedAndUnsafe.Verdict)
-	require.Contains(t, deniedAndUnsafe.Advice, `topic "a"`)
+	require.Contains(t, deniedAndUnsafe.Advice.Text, `topic "a"`)
 	deniedAndLagging := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), lagging)
-	require.Contains(t, deniedAndLagging.Advice, "Waiting alone will not be enough.")
-	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice, "Check broker 3")
+	require.Contains(t, deniedAndLagging.Advice.Text, "Waiting alone will not be enough.")
+	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice.Text, "Check broker 3")
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.Equal(t, Summary{
 		Headline: "Do not stop controller 9 yet, because broker 2 may run on this host under another name.",
 		Cause:    "broker 2 may run on this host under another name",
 		Effects:  []string{`It is not safe to stop broker 2, because 1 partition of topic "a" would go offline.`},
-		Action: `Raise the replication factor of topic "a", or add an exception for topic "a" to accept the risk. ` +
-			"If you know which nodes will stop, pass their ids instead of the host.",
+		Action: suggest.Say(`Raise the replication factor of topic "a", or add `, suggest.IgnoreTopics([]string{"a"}), " to accept the risk. ",
+			"If you know which nodes will stop, pass their ids instead of the host."),
 	}, both.Summary())
-	require.Contains(t, both.Exceptions(), suggest.IgnoreTopics([]string{"a"}))
 	require.Subset(t, judge(controller, byHost, dedicated).Needed(), nodes("123"), "the second look must cover every broker")
 }

@@ -34,13 +34,14 @@ func partitionsChanged(s *Stop) *Reason {
 	if clauses == nil {
 		return nil
 	}
-	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "In that case, or when you are ready to restart, add "+suggest.IgnorePartitionCount.Phrase+".")
+	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt)
 	return &Reason{
-		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
+		Message: strings.Join(clauses, ", and "),
+		Advice:  suggest.Say(strings.Join(advice, " "), " In that case, or when you are ready to restart, add ", suggest.IgnorePartitionCount, "."),
 		cause:   "partitions seem to have been added to an internal topic",
 		effects: append([]string{"the partition count of " + english.And(topics) + " has probably changed"}, costs...),
-		action: "Don't restart any broker before you have followed " + partitions.ResizePage + ". " +
-			"Then run this check again with " + suggest.IgnorePartitionCount.Phrase + ". If a proxy adds a prefix to your ids and the partition count has never changed, this is a false alarm, so just add it.",
+		action: suggest.Say("Don't restart any broker before you have followed ", partitions.ResizePage, ". ",
+			"Then run this check again with ", suggest.IgnorePartitionCount, ". If a proxy adds a prefix to your ids and the partition count has never changed, this is a false alarm, so just add it."),
 	}
 }
 

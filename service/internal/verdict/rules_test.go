@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -26,7 +27,7 @@ func checkRules(t *testing.T, cases map[string]ruleCase) {
 		t.Run(name, func(t *testing.T) {
 			require.Equal(t, c.reasons, reasonNames(c.got), c.got.Message)
 			require.Equal(t, c.verdict, c.got.Verdict)
-			require.Equal(t, c.waitingHelps, c.got.WaitingHelps, c.got.Advice)
+			require.Equal(t, c.waitingHelps, c.got.WaitingHelps, c.got.Advice.Text)
 			checkSummary(t, c.got)
 
 			if !c.got.whole {
@@ -80,7 +81,7 @@ func offsetsWith(l layout) change { return func(c *cluster) { c.parts[1] = l.met
 
 func unchecked(node int32) change {
 	return func(c *cluster) {
-		c.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it is slow", Advice: "Try again."})
+		c.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it is slow", Advice: suggest.Say("Try again.")})
 	}
 }
 

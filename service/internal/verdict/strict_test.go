@@ -34,7 +34,7 @@ func TestOnlyAPermissionThatTheCheckNeedsMakesAStrictVerdictUnknown(t *testing.T
 			r := c.check(append(c.changes, strict)...)
 			require.Equal(t, c.want, r.Verdict, r.Message)
 			if c.want == Unknown {
-				require.Regexp(t, `^Grant .* strict to false`, r.Summary().Action)
+				require.Regexp(t, `^Grant .* strict to false`, r.Summary().Action.Text)
 			}
 		})
 	}
@@ -45,7 +45,7 @@ func TestHiddenQuorumDoesNotDisplaceTheAdviceAboutAFault(t *testing.T) {
 
 	require.False(t, r.WaitingHelps)
 	require.Contains(t, r.Summary().Effects, "coordsvc could not check the controller quorum.")
-	for _, advice := range []string{r.Advice, r.Summary().Action} {
+	for _, advice := range []string{r.Advice.Text, r.Summary().Action.Text} {
 		require.Regexp(t, `^Wait until replicas on broker 1 are back in sync\..* Grant coordsvc DESCRIBE on CLUSTER`, advice)
 	}
 }
@@ -64,6 +64,6 @@ func TestStrictVerdictNamesWhatIsUncheckedAndOnlyFlagsThatHelp(t *testing.T) {
 		{judge(broker2, strict, zooKeeper, mayBeDenied), "some topics", "strict to false"},
 	} {
 		require.Equal(t, "it could not check "+c.cause, c.got.Summary().Cause)
-		require.Regexp(t, c.lastTip+`\.$`, c.got.Summary().Action)
+		require.Regexp(t, c.lastTip+`\.$`, c.got.Summary().Action.Text)
 	}
 }

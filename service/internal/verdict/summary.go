@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -15,7 +16,7 @@ import (
 type Summary struct {
 	Headline, Cause string
 	Effects         []string
-	Action          string
+	Action          suggest.Advice
 	// IfLost and Repair say what to do as a last resort. IfLost is the condition, such as "If broker 3 is permanently
 	// lost", and Repair is the advice. Both are empty unless the verdict depends on a broker that has stopped.
 	IfLost, Repair string
@@ -50,7 +51,7 @@ func (r *Report) Summary() Summary {
 	case r.facts.Evidence.Frozen && lead.toStart != nil:
 		s = r.frozenHeadline(lead)
 		said = append(said, r.facts.Evidence.FrozenClause())
-	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outageAdvice == "": // report a likely crash before lag
+	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outageAdvice.Text == "": // report a likely crash before lag
 		lead = r.Reasons[crash]
 		link := ", because "
 		if r.whole { // the cluster is unhealthy whether or not the suspicion is right
@@ -77,7 +78,7 @@ func (r *Report) Summary() Summary {
 
 	s.Action = r.nextStep(lead)
 	if lead.urgency() > urgencyOfStart {
-		s.Action = joinSteps(r.outageAdvice, s.Action)
+		s.Action = suggest.Join(r.outageAdvice, s.Action)
 	}
 
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
@@ -227,22 +228,22 @@ func (r Reason) urgency() int {
 
 // nextStep returns the part of the summary that tells the operator what to do next. The advice is normally about the
 // argument `lead`, which is the problem in the summary's headline.
-func (r *Report) nextStep(lead Reason) string {
+func (r *Report) nextStep(lead Reason) suggest.Advice {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
 	case r.ignorable != nil && slices.Equal(r.ignorable, lead.toStart):
-		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
+		return suggest.Join(lead.action, r.goOnWithout(english.Form(len(r.ignorable), "it", "them")))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
 	case r.lastsOnlyUnchecked():
-		return joinSteps(lead.action, lasting[0].action)
+		return suggest.Join(lead.action, lasting[0].action)
 	// Waiting will solve the main problem, but not all the others. Give advice about the first problem that needs the
 	// operator's action.
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}
 	if lead.choice.exception != nil {
-		lead.action = joinSteps(lead.stepsAmong(lasting)...)
+		lead.action = suggest.Join(lead.stepsAmong(lasting)...)
 	}
 	return lead.action
 }

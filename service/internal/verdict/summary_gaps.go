@@ -12,7 +12,7 @@ import (
 // action, and marks the gaps that the Reason covers.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
-		if reason.covers == nil || !strings.HasSuffix(r.Summary().Action, reason.action) {
+		if reason.covers == nil || !strings.HasSuffix(r.Summary().Action.Text, reason.action.Text) {
 			continue
 		}
 

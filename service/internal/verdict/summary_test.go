@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -17,9 +18,9 @@ func checkSummary(t *testing.T, r *Report) {
 	s := r.Summary()
 	require.LessOrEqual(t, len(s.Headline), maxHeadline, s.Headline)
 	require.Contains(t, s.Headline, s.Cause)
-	require.Equal(t, r.Verdict == Safe, s.Action == "", "%+v", s)
+	require.Equal(t, r.Verdict == Safe, s.Action.Text == "", "%+v", s)
 	if r.Verdict != Safe && !r.WaitingHelps {
-		require.False(t, strings.HasPrefix(s.Action, "Wait "), "%+v", s)
+		require.False(t, strings.HasPrefix(s.Action.Text, "Wait "), "%+v", s)
 	}
 }
 
@@ -53,7 +54,7 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 		"stopping two brokers at once needs no further cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
 			Effects:  []string{"3,000 groups would be unable to commit."},
-			Action:   "Stop them one at a time, and run this check before each stop.",
+			Action:   suggest.Say("Stop them one at a time, and run this check before each stop."),
 		}},
 		"a repair comes before waiting": {withDisk.Stop(broker2), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk has failed on broker 3.", Cause: "a disk has failed on broker 3",
@@ -61,20 +62,20 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 				"1 partition of topic __consumer_offsets is already under-replicated, with broker 3 out of the ISR.",
 				"Some consumer groups can't commit until broker 1 has loaded their offsets.",
 			},
-			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
-				"If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy.",
+			Action: suggest.Say("Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
+				"If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."),
 		}},
 		"a silent quorum is reported as a fault": {judge(broker2, named, silentQuorum), Summary{
 			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum is not responding.",
-			Cause:    "the controller quorum is not responding", Effects: []string{noMoves}, Action: checkVoters,
+			Cause:    "the controller quorum is not responding", Effects: []string{noMoves}, Action: suggest.Say(checkVoters),
 		}},
 		"a long headline drops the cluster id": {judge(broker2, withID, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because it could not check the controller quorum.",
-			Cause:    "it could not check the controller quorum", Effects: []string{"The connection was reset."}, Action: askProxy,
+			Cause:    "it could not check the controller quorum", Effects: []string{"The connection was reset."}, Action: suggest.Say(askProxy),
 		}},
 		"a long headline keeps the cluster name": {judge(broker2, named, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2 in cluster payments-production-europe-west.",
-			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: askProxy,
+			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: suggest.Say(askProxy),
 		}},
 		"a safe verdict keeps the cluster id and the caveat": {judge(broker2, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but coordsvc could not check everything.",
@@ -96,6 +97,6 @@ func TestAdviceForADownBrokerMentionsThatItMayBeHung(t *testing.T) {
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})
 	r := j.Stop(broker2)
 	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
-	require.Contains(t, r.Summary().Action, want)
-	require.Contains(t, r.Advice, want)
+	require.Contains(t, r.Summary().Action.Text, want)
+	require.Contains(t, r.Advice.Text, want)
 }

@@ -44,6 +44,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -72,7 +73,8 @@ type Reason struct {
 
 	// Message is embedded in a longer text, so it has no final period, and starts in lower case unless its first word is a
 	// name. Advice consists of whole sentences.
-	Message, Advice string
+	Message string
+	Advice  suggest.Advice
 	// Brokers are the brokers that the operator should wait for or check.
 	Brokers      []int32
 	WaitingHelps bool
@@ -89,16 +91,17 @@ type Reason struct {
 	// outageFirst reports that Advice must begin with Stop.outageAdvice, the advice for bringing back failed nodes. The
 	// rule's own advice, if any, follows.
 	outageFirst bool
-	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
-	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
+	steps       []suggest.Advice // the rule's own advice, split into steps so that the report can drop duplicates
+	explained   []int32          // brokers that could not be checked, for a cause that is already in Reason.effects
 
 	// The remaining fields are used to build the [Summary]. r.cause is a short text for the headline, and r.action is the
 	// operator's next step. r.effects lists the harmful effects, with one clause for each. A rule may leave these three
 	// empty (see [Reason.complete] for the defaults).
-	cause, action string
-	effects       []string
-	toStart       []int32 // the brokers that are down, if this reason blames them
-	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
+	cause    string
+	action   suggest.Advice
+	effects  []string
+	toStart  []int32 // the brokers that are down, if this reason blames them
+	suspects []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
 // complete fills in the rest of a Reason that the given rule has returned. Name comes from the rule, and empty fields
@@ -107,7 +110,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name = from.name
 	r.Verdict = cmp.Or(r.Verdict, from.verdict)
 	r.isFault = r.isFault || r.Verdict != Unknown
-	r.action = cmp.Or(r.action, r.Advice)
+	r.action = r.action.Or(r.Advice)
 	if !r.stopsTooMany() { // if too many nodes would stop, the headline needs no cause: it says "stop ... together"
 		r.cause = cmp.Or(r.cause, r.Message)
 	}
@@ -116,10 +119,10 @@ func (r *Reason) complete(from rule, s *Stop) {
 	}
 
 	if r.steps == nil {
-		r.steps = []string{r.Advice}
+		r.steps = []suggest.Advice{r.Advice}
 	}
 	if r.outageFirst {
-		r.Advice = joinSteps(s.outageAdvice, r.Advice)
+		r.Advice = suggest.Join(s.outageAdvice, r.Advice)
 	}
 }
 
@@ -132,17 +135,18 @@ type Report struct {
 	Reasons []Reason
 	// Message has the verdict and its cause in one sentence, followed by the notes of a safe stop. Cause is only the part
 	// of Message that gives the cause.
-	Message, Cause, Advice string
+	Message, Cause string
+	Advice         suggest.Advice
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
 	// Gaps lists all the facts that coordsvc could not check. NotChecked lists the gaps that might conceal a problem, but
 	// did not prevent a verdict. Message mentions the gaps in NotChecked as a caveat.
 	Gaps, NotChecked []inspect.Gap
-	Warnings         []string
+	Warnings         []suggest.Advice
 
 	ignorable partitions.Nodes // the brokers for which the advice offers --ignore-broker
-	remedies  []string         // the steps of Advice, without its conclusion
+	remedies  []suggest.Advice // the steps of Advice, without its conclusion
 }
 
 // Stop says whether the nodes may stop together.
@@ -267,7 +271,7 @@ func (r *Report) decide() {
 		conclusion = "Waiting alone will not be enough."
 	}
 
-	var steps []string
+	var steps []suggest.Advice
 	if !r.WaitingHelps || slices.ContainsFunc(deciding, func(reason Reason) bool { return reason.outageFirst }) {
 		steps = append(steps, r.outageAdvice)
 	}
@@ -277,11 +281,11 @@ func (r *Report) decide() {
 
 	r.remedies = steps
 	if !r.WaitingHelps {
-		steps = append(steps, conclusion)
+		steps = append(steps, suggest.Say(conclusion))
 	} else if r.down != nil {
 		steps = append(steps, r.goOnWithout(english.Brokers(r.ignorable)))
 	}
-	r.Advice = joinSteps(steps...)
+	r.Advice = suggest.Join(steps...)
 }
 
 // lastsOnlyUnchecked reports whether Kafka has faults that may pass, while coordsvc also lacks a fact that waiting won't

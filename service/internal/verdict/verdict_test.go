@@ -140,7 +140,7 @@ func checkReports(t *testing.T, cases map[string]reportCase) {
 			if c.verdict != Safe && !c.waitingHelps {
 				c.advice += " Waiting will not help."
 			}
-			require.Equal(t, c.advice, c.got.Advice)
+			require.Equal(t, c.advice, c.got.Advice.Text)
 			checkSummary(t, c.got)
 		})
 	}

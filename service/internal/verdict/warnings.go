@@ -11,40 +11,46 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func (s *Stop) warnings(verdict Verdict) (list []string) {
+func (s *Stop) warnings(verdict Verdict) (list []suggest.Advice) {
+	warn := func(texts ...string) {
+		for _, text := range texts {
+			list = append(list, suggest.Say(text))
+		}
+	}
+
 	active, known := s.facts.ActiveController()
 	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
 	// Suggest restarting the active controller last, but only if the stop is safe and the node's disks work. Otherwise this
 	// tip would distract from more urgent advice.
 	if known && s.stops(active) && !needsRepair && verdict == Safe {
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
-		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
+		warn(english.Capitalized(name) + " is the active controller. Restart it last, so that the controller fails over only once.")
 	}
 
-	list = append(list, s.ignoreWarnings()...)
+	warn(s.ignoreWarnings()...)
 	if nodes := s.withoutListener(); nodes != nil && s.whole {
-		list = append(list, english.Capitalized(english.Brokers(nodes))+english.Form(len(nodes), " has in-sync replicas, but doesn't", " have in-sync replicas, but don't")+
-			" advertise the listener that coordsvc uses. "+partitions.ListenerAdvice(nodes))
+		warn(english.Capitalized(english.Brokers(nodes)) + english.Form(len(nodes), " has in-sync replicas, but doesn't", " have in-sync replicas, but don't") +
+			" advertise the listener that coordsvc uses. " + partitions.ListenerAdvice(nodes))
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
-		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is in the rack that you want to stop, add that controller's id to the command and run it again.")
+		warn("Kafka doesn't report racks for controllers. If controller " + english.Or(others) + " is in the rack that you want to stop, add that controller's id to the command and run it again.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
-		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it doesn't advertise", " are running, they don't advertise")+" the listener that coordsvc uses, and waiting will not help.")
+		warn("If " + english.Brokers(nodes) + english.Form(len(nodes), " is running, it doesn't advertise", " are running, they don't advertise") + " the listener that coordsvc uses, and waiting will not help.")
 	}
 
 	list = append(list, s.assumedControllers(verdict)...)
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
-		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
+		warn(english.Capitalized(partitions.DiskProblem(disks)) + ". " + partitions.DiskAdvice(disks))
 	}
 
 	if s.whole {
-		list = append(list, s.oneReplicaWarnings()...)
+		warn(s.oneReplicaWarnings()...)
 	} else {
-		list = append(list, s.failuresElsewhere()...)
+		warn(s.failuresElsewhere()...)
 	}
 	if s.readsTopics() {
-		list = append(list, s.ExceptionWarnings()...)
+		warn(s.ExceptionWarnings()...)
 	}
 	return list
 }
@@ -70,14 +76,14 @@ func (s *Stop) mayBeNewBrokers(nodes []int32) partitions.Nodes {
 }
 
 // assumedControllers warns that coordsvc may have mistaken a stopping broker for a controller.
-func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
+func (s *Stop) assumedControllers(verdict Verdict) (list []suggest.Advice) {
 	if verdict != Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
 		return nil
 	}
 
 	for _, node := range s.mayBeNewBrokers(s.Controllers) {
-		list = append(list, fmt.Sprintf("coordsvc took node %d for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. "+
-			"If it is a new broker, it isn't serving yet, so wait until "+suggest.BrokerOverview.Phrase+" lists it.", node))
+		list = append(list, suggest.Say("coordsvc took node ", node, " for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. ",
+			"If it is a new broker, it isn't serving yet, so wait until ", suggest.BrokerOverview, " lists it."))
 	}
 	return list
 }

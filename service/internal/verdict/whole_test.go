@@ -19,7 +19,7 @@ func TestIsWholeFailsWhileWritesNeedAReplicaThatIsBeingAdded(t *testing.T) {
 		summary := r.Summary()
 		require.Equal(t, "The cluster is not healthy, because a reassignment is still copying replicas to broker 2.", summary.Headline)
 		require.Contains(t, summary.Effects[0], effect)
-		require.Contains(t, summary.Action, "throttle")
+		require.Contains(t, summary.Action.Text, "throttle")
 		require.True(t, r.WaitingHelps)
 	}
 

@@ -1,5 +1,4 @@
-// Package suggesttest checks that the texts of a response and its suggestions agree.
-package suggesttest
+package main
 
 import (
 	"regexp"
@@ -17,8 +16,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
 )
 
-// Examples has one suggestion for each variable and constructor of package suggest, by its name.
-var Examples = map[string]suggest.Suggestion{
+// This file checks that the texts of a response and its suggestions agree.
+
+// exampleSuggestions has one suggestion for each variable and constructor of package suggest, by its name.
+var exampleSuggestions = map[string]suggest.Suggestion{
 	"Timeout":              suggest.Timeout,
 	"NotStrict":            suggest.NotStrict,
 	"IgnoreQuorum":         suggest.IgnoreQuorum,
@@ -34,6 +35,9 @@ var Examples = map[string]suggest.Suggestion{
 	"HealthCheck":          suggest.HealthCheck,
 	"BrokerOverview":       suggest.BrokerOverview,
 	"OtherListener":        suggest.OtherListener,
+	"ThenCheckHealth":      suggest.ThenCheckHealth,
+	"ThenListTransactions": suggest.ThenListTransactions,
+	"AddressMap":           suggest.AddressMap("kafka-1:9092=localhost:19092"),
 	"IgnoreTopics":         suggest.IgnoreTopics([]string{"-a", "b"}),
 	"IgnoreBrokers":        suggest.IgnoreBrokers([]int32{1, 2}),
 	"PartitionsOf":         suggest.PartitionsOf(2),
@@ -42,34 +46,34 @@ var Examples = map[string]suggest.Suggestion{
 // variablePhrase matches the words around the values in the phrases that have values.
 var variablePhrase = regexp.MustCompile(`an exception for (topic|broker)|list broker \d+'s partitions|set kafka.address-map: .`)
 
-// Mismatches describes each phrase in a response that lacks its suggestion, and each suggestion whose phrase is in no text.
-func Mismatches(resp proto.Message) (problems []string) {
+// mismatchesOf describes each phrase in a response that lacks its suggestion, and each suggestion whose phrase is in no text.
+func mismatchesOf(resp proto.Message) (problems []string) {
 	explained := map[string]bool{}
-	walk(resp, func(value any) {
+	walkMessage(resp, func(value any) {
 		switch m := value.(type) {
 		case *coordsvcv1.LookupError:
 			if !explained[m.GetReason()] { // only the first error for each reason has suggestions
-				problems = append(problems, mismatches(m.GetMessage(), m.GetSuggestions())...)
+				problems = append(problems, phraseMismatches(m.GetMessage(), m.GetSuggestions())...)
 			}
 			explained[m.GetReason()] = true
-		case holder:
-			problems = append(problems, mismatches(textsOf(m), m.GetSuggestions())...)
+		case suggestionHolder:
+			problems = append(problems, phraseMismatches(stringsIn(m), m.GetSuggestions())...)
 		}
 	})
 	return problems
 }
 
-// MismatchesOfError is like [Mismatches] for the status of a failed call.
-func MismatchesOfError(err error) []string {
-	return mismatches(status.Convert(err).Message(), suggestions.OfError(err))
+// mismatchesOfError is like [mismatchesOf] for the status of a failed call.
+func mismatchesOfError(err error) []string {
+	return phraseMismatches(status.Convert(err).Message(), suggestions.OfError(err))
 }
 
-type holder interface {
+type suggestionHolder interface {
 	proto.Message
 	GetSuggestions() []*coordsvcv1.Suggestion
 }
 
-func mismatches(text string, list []*coordsvcv1.Suggestion) (problems []string) {
+func phraseMismatches(text string, list []*coordsvcv1.Suggestion) (problems []string) {
 	for _, s := range list {
 		if !strings.Contains(text, s.GetPhrase()) {
 			problems = append(problems, "no text has the phrase of the suggestion "+s.String())
@@ -81,7 +85,7 @@ func mismatches(text string, list []*coordsvcv1.Suggestion) (problems []string) 
 	rest := suggestions.Replacer(list, func(*coordsvcv1.Suggestion) string { return "\n" })(text)
 	for line := range strings.Lines(rest) {
 		isLeft := variablePhrase.MatchString(line)
-		for _, s := range Examples {
+		for _, s := range exampleSuggestions {
 			isLeft = isLeft || s.Phrase != "" && strings.Contains(line, s.Phrase)
 		}
 		if isLeft {
@@ -91,10 +95,10 @@ func mismatches(text string, list []*coordsvcv1.Suggestion) (problems []string) 
 	return problems
 }
 
-// textsOf returns the strings in m, one per line, except for those in its suggestions.
-func textsOf(m proto.Message) string {
+// stringsIn returns the strings in m, one per line, except for those in its suggestions.
+func stringsIn(m proto.Message) string {
 	var texts strings.Builder
-	walk(m, func(value any) {
+	walkMessage(m, func(value any) {
 		if text, ok := value.(string); ok {
 			texts.WriteString(text + "\n")
 		}
@@ -102,8 +106,8 @@ func textsOf(m proto.Message) string {
 	return texts.String()
 }
 
-// walk visits root and the messages and strings in it, except for the suggestions.
-func walk(root proto.Message, visit func(value any)) {
+// walkMessage visits root and the messages and strings in it, except for the suggestions.
+func walkMessage(root proto.Message, visit func(value any)) {
 	_ = protorange.Range(root.ProtoReflect(), func(path protopath.Values) error { // it fails only if this function does
 		isInSuggestions := slices.ContainsFunc(path.Path, func(step protopath.Step) bool {
 			return step.Kind() == protopath.FieldAccessStep && step.FieldDescriptor().Name() == "suggestions"
