@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -230,6 +232,39 @@ func TestRetryAvoidsABrokerThatIsFarBehindAtAnyAge(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Brokers 2 and 3 both count as far behind until the connection to broker 1 closes. The retry is already waiting then, so
+// it is served before the background work can judge the connections again. Broker 2 is busy, so a pool that still ranks
+// the two equally always chooses broker 3.
+func TestRetryGoesToTheLessStaleBrokerOnceTheFreshestConnectionHasClosed(t *testing.T) {
+	offsets := func(node int32, _ int64) int64 { return map[int32]int64{1: 300, 2: 200, 3: 100}[node] }
+	withKRaft(t, kraftOptions{offsets: offsets, adjust: []func(*Config){oneConnection}}, func(t *testing.T, k *kraftCluster) {
+		time.Sleep(tickWithin / 2) // all brokers are connected, and no read is due
+		freshest := acquire(t, k.Cluster)
+		require.Equal(t, k.stubs[0].Addr(), freshest.Addr())
+		lessStale, err := k.Acquire(t.Context(), Want{Addr: k.stubs[1].Addr()})
+		require.NoError(t, err)
+
+		retriedAt := make(chan string, 1)
+		go func() {
+			defer close(retriedAt)
+			retry, err := k.Acquire(t.Context(), Want{Avoid: []string{freshest.Addr()}})
+			if assert.NoError(t, err) {
+				retriedAt <- retry.Addr()
+				retry.Release()
+			}
+		}()
+		synctest.Wait()
+
+		k.stubs[0].Down()
+		_, err = lookup(t.Context(), freshest, "orders")
+		require.Error(t, err)
+		freshest.Release()
+		lessStale.Release()
+
+		require.Equal(t, k.stubs[1].Addr(), <-retriedAt)
+	})
 }
 
 // Nothing else would visit this address, because the pool still has a connection to its broker.
