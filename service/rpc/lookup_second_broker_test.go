@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -222,4 +223,30 @@ func TestOnlyLookupsWaitForTheOffsetOfASilentBroker(t *testing.T) {
 		s.cluster.CheckOffsets(t.Context())
 		require.True(t, s.cluster.IsChecked())
 	})
+}
+
+func TestFirstLookupFindsTheFreshestOfThreeBrokersAtAnyDistance(t *testing.T) {
+	for seed := range uint64(40) {
+		synctest.Test(t, func(t *testing.T) {
+			var applied atomic.Int64 // broker 3 is far behind, but keeps advancing
+			layout := layoutWithOffsets(func(node int32, current int64) int64 {
+				return map[int32]int64{1: 5000, 2: current, 3: 100 + applied.Add(1)}[node]
+			})
+			l := newLink(t, layout, time.Millisecond)
+
+			random := rand.New(rand.NewPCG(seed, 1))
+			links := map[string]*link{}
+			for _, node := range []int32{1, 2, 3} {
+				links[brokerAddr(node)] = &link{network: l.network, roundTrip: time.Duration(1+random.IntN(100)) * time.Millisecond}
+			}
+			overOwnLinks := func(cfg *pool.Config) {
+				cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+					return links[addr].dial(ctx, network, addr)
+				}
+			}
+
+			resp := lookUpKey(t, l.service(t, bootstrapAtBroker3("a:1"), overOwnLinks))
+			require.EqualValues(t, 2, resp.GetResult().GetCoordinator().GetNodeId(), "seed %d", seed)
+		})
+	}
 }
