@@ -24,7 +24,7 @@ func (brokersCmd) Help() string {
     coordsvc brokers
     coordsvc brokers --kafka-brokers kafka-1.example:9092 -o json
 
-If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. STATE describes coordsvc's connection to the broker. It is "unusable" if the TLS handshake, the login or the version negotiation fails, and "unresolved" if DNS doesn't answer, although the broker may work for other clients. If a broker is not up, HEALTH says what is wrong, as is-whole does.
+If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. STATE describes coordsvc's connection to the broker. It is "unusable" if the TLS handshake, the login or the version negotiation fails, and "unresolved" if DNS doesn't answer, although the broker may work for other clients. If a broker is not up, HEALTH says what is wrong, as is-whole does. A line below the table names the active controller, which should restart last, if coordsvc may read the controller quorum.
 
 Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }

@@ -3,17 +3,20 @@ package main
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // totalsIn returns the rows of the totals that end the output of "coordsvc partitions", separated by commas.
 func totalsIn(out string) string {
-	_, table, _ := strings.Cut(out, "\n\nBROKER  PARTITIONS LED  GROUPS  TRANSACTIONAL IDS\n")
+	_, table, _ := strings.Cut(out, "\n\nBROKER  PARTITIONS LED  GROUPS  TRANSACTIONAL IDS  ACTIVE GROUPS\n")
 	var rows []string
 	for line := range strings.Lines(table) {
 		rows = append(rows, strings.Join(strings.Fields(line), " "))
@@ -24,17 +27,17 @@ func totalsIn(out string) string {
 func TestPartitionsEndsWithTheTotalsOfEachBroker(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ scene, command, totals string }{
-		{"staging", "partitions", "1 51 6 0, 2 51 9 0, 3 48 5 0"},
-		{"staging", "partitions -t group", "1 17 6 -, 2 17 9 -, 3 16 5 -"},
-		{"staging", "partitions -t share", "1 17 - -, 2 17 - -, 3 16 - -"},
-		{"staging", "partitions -b 3,2,2", "2 51 9 0, 3 48 5 0"},
-		{"prod-eu", "partitions", "1 51 809 180, 2 51 823 188, 3 48 754 172"},
+		{"staging", "partitions", "1 51 6 0 5, 2 51 9 0 7, 3 48 5 0 4"},
+		{"staging", "partitions -t group", "1 17 6 - 5, 2 17 9 - 7, 3 16 5 - 4"},
+		{"staging", "partitions -t share", "1 17 - - -, 2 17 - - -, 3 16 - - -"},
+		{"staging", "partitions -b 3,2,2", "2 51 9 0 7, 3 48 5 0 4"},
+		{"prod-eu", "partitions", "1 51 809 180 645, 2 51 823 188 662, 3 48 754 172 602"},
 		{"prod-eu", "partitions --problems", ""},
-		{"outage", "partitions -t group", "1 25 1198 -, 2 0 0 -, 3 24 1136 -"},
-		{"outage", "partitions -b 2", "2 0 0 0"},
-		{"crashed", "partitions", "1 51 809 0, 2 51 - -, 3 48 754 0"},
-		{"loading", "partitions", "1 51 6+ 0, 2 51 9 0, 3 48 5 0"},
-		{"hidden", "partitions", "1 - - -, 2 - - -, 3 - - -"},
+		{"outage", "partitions -t group", "1 25 1198 - 965, 2 0 0 - 0, 3 24 1136 - 903"},
+		{"outage", "partitions -b 2", "2 0 0 0 0"},
+		{"crashed", "partitions", "1 51 809 0 645, 2 51 - - -, 3 48 754 0 602"},
+		{"loading", "partitions", "1 51 6+ 0 5+, 2 51 9 0 7, 3 48 5 0 4"},
+		{"hidden", "partitions", "1 - - - -, 2 - - - -, 3 - - - -"},
 	} {
 		t.Run(test.scene+" "+test.command, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
@@ -121,5 +124,30 @@ func TestPartitionsInventsNoTotalsForAnOlderService(t *testing.T) {
 		got = n.coordsvc(t, "partitions", "-b", "2", "--server", old)
 		require.Equal(t, exitUsage, got.code)
 		require.Contains(t, got.err, "coordsvc: --broker: the service at "+old+" is too old for this option")
+	})
+}
+
+func TestPartitionsSaysIfAPreferredLeaderElectionWouldMoveLeaders(t *testing.T) {
+	t.Parallel()
+	const line = "partitions aren't led by their preferred leader"
+	broker1LeadsAll := func(_ int32, resp kafkawire.Response) {
+		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+			m.Topics = slices.Clone(m.Topics)
+			for i := range m.Topics {
+				m.Topics[i].Partitions = slices.Clone(m.Topics[i].Partitions)
+				for j := range m.Topics[i].Partitions {
+					m.Topics[i].Partitions[j].Leader = 1
+				}
+			}
+		}
+	}
+	simulate(t, func(t *testing.T, n network) {
+		restarted := n.startLayout(t, democluster.Layout{Brokers: 3, Alter: broker1LeadsAll})
+		require.Contains(t, restarted.run(t, "partitions", "-t", "share").out, "\n33 "+line)
+		require.NotContains(t, restarted.run(t, "partitions", "-t", "share", "-b", "2").out, line)
+
+		for _, scene := range []string{"staging", "one-down", "healing", "frozen"} {
+			require.NotContains(t, n.startStage(t, scene).run(t, "partitions").out, "preferred", scene)
+		}
 	})
 }

@@ -47,9 +47,22 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 		return err
 	}
 
+	printParagraph(w, controllerLines(resp))
 	printParagraph(w, healthLines(resp))
 	printParagraph(w, errorLines(resp))
 	return nil
+}
+
+// controllerLines returns a line that names the active controller, or nil if that is not known.
+func controllerLines(resp *coordsvcv1.ListBrokersResponse) []string {
+	if resp.ActiveController == nil {
+		return nil
+	}
+	subject := "Node" // a dedicated controller has no row
+	if slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetNodeId() == resp.GetActiveController() }) {
+		subject = "Broker"
+	}
+	return []string{fmt.Sprintf("%s %d is the active controller.", subject, resp.GetActiveController())}
 }
 
 // healthLines returns lines that say why brokers are not up, and what to do. It skips the brokers that resp.Problems

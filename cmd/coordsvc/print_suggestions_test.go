@@ -173,5 +173,5 @@ func TestPartitionsEndsWithTheTotalsOfABrokerThatLeadsNothing(t *testing.T) {
 	var out strings.Builder
 	command := &partitionsCmd{Broker: []int32{2}, Output: "table"}
 	require.NoError(t, command.print(&invocation{out: &out}, resp))
-	require.Regexp(t, `^No partition matches.*\n\nBROKER .*\n2 +0 +0 +-\n$`, out.String())
+	require.Regexp(t, `^No partition matches.*\n\nBROKER .*\n2 +0 +0 +- +-\n$`, out.String())
 }

@@ -21,6 +21,9 @@ import (
 type Count struct {
 	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
+	// Active maps a broker to the number of its counted groups that have members. It lacks a broker that doesn't report the
+	// state of its groups.
+	Active map[int32]uint32
 	// Incomplete lists the brokers whose keys were not all counted. The causes are in Count.Gaps, or in View.Gaps if the
 	// topic's partitions are unknown.
 	Incomplete []int32
@@ -95,6 +98,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
+	if topic.KeyType == kafkawire.KeyTypeGroup {
+		c.Active = topic.countActive(all)
+	}
 	c.confirmed = reads.IsForList(ctx) && !hasUnconfirmed(all)
 	// servesMadeUpKey reports whether a broker accepted one of the made-up keys that i.Keys has just sent to test it. Call
 	// it only for the brokers that were passed to i.Keys. Other goroutines may still be writing the responses of the other
@@ -165,6 +171,26 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))
 	}
 	return keys, gaps
+}
+
+// countActive returns the value of [Count.Active].
+func (t *Topic) countActive(all []Keys) map[int32]uint32 {
+	active := map[int32]uint32{}
+	for _, of := range all {
+		if slices.ContainsFunc(of.List, func(group Key) bool { return group.State == "" }) {
+			continue
+		}
+		active[of.Node] = 0
+		for _, group := range of.List {
+			if group.State == "Empty" || group.State == "Dead" {
+				continue
+			}
+			if p := t.Of(group.ID); p != nil && p.Leader == of.Node {
+				active[of.Node]++
+			}
+		}
+	}
+	return active
 }
 
 // Leaderless returns one [Gap] that names the partitions without a leader, or nil if there are none. Kafka can't list the

@@ -50,6 +50,9 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	}
 	i.addMissing(view, roster.Hosts())
 	i.VisitMissing(ctx, view)
+	if view.Quorum != nil {
+		i.requireQuorum(view)
+	}
 	return view, nil
 }
 
@@ -65,6 +68,7 @@ func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*Vi
 		return newView(m, nil), nil
 	}
 	m := new(metadata)
+	m.ControllerID = kafkawire.NoNode
 	for _, b := range i.cluster.Brokers() {
 		if b.NodeID != kafkawire.NoNode {
 			m.running = append(m.running, b.NodeID)

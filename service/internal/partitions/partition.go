@@ -188,6 +188,15 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 // Lagging returns the replicas that are not in sync.
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
+// AwaitsPreferredLeader reports whether a preferred leader election would move the partition to another broker.
+func (p *Partition) AwaitsPreferredLeader(e *Evidence) bool {
+	if len(p.Replicas) == 0 || p.OrderUnknown() || e.Frozen {
+		return false
+	}
+	preferred := p.Replicas[0]
+	return p.Leader != preferred && slices.Contains(p.InSync, preferred) && e.Broker(preferred).State == BrokerUp
+}
+
 // ToStart returns the brokers to start so that a leaderless partition gets a leader again. The best choice is an offline
 // member of the ISR. There may be none, because some Kafka versions, such as 4.1 and later, empty the ISR when its last
 // member stops. ToStart then returns other replicas, which may be missing the latest records.

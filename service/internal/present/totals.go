@@ -11,6 +11,7 @@ import (
 // brokerTotals adds up the partitions that a broker leads, and their keys.
 func brokerTotals(node int32, view *inspect.View, survey *inspect.Survey) *coordsvcv1.BrokerTotals {
 	led := &coordsvcv1.Total{Complete: true}
+	var notPreferred uint32
 	keys := map[kafkawire.KeyType]*coordsvcv1.Total{}
 	for i := range view.Topics {
 		topic := &view.Topics[i]
@@ -23,6 +24,9 @@ func brokerTotals(node int32, view *inspect.View, survey *inspect.Survey) *coord
 				led.Count++
 				total.Count += count.Keys[p.Index]
 				total.Complete = total.GetComplete() && count.Covers(p)
+				if p.AwaitsPreferredLeader(view.Evidence) {
+					notPreferred++
+				}
 			case p.Hidden && slices.Contains(p.InSync, node): // the broker may be the leader that Metadata doesn't name
 				knowsLeaders = false
 			}
@@ -31,9 +35,23 @@ func brokerTotals(node int32, view *inspect.View, survey *inspect.Survey) *coord
 		total.Complete = total.GetComplete() && knowsLeaders
 		keys[topic.KeyType] = ifKnown(total)
 	}
+	groups := keys[kafkawire.KeyTypeGroup]
 	return &coordsvcv1.BrokerTotals{
-		NodeId: node, Partitions: ifKnown(led), Groups: keys[kafkawire.KeyTypeGroup], TransactionalIds: keys[kafkawire.KeyTypeTransaction],
+		NodeId: node, Partitions: ifKnown(led), PartitionsNotPreferred: notPreferred,
+		Groups: groups, ActiveGroups: activeAmong(groups, node, survey), TransactionalIds: keys[kafkawire.KeyTypeTransaction],
 	}
+}
+
+// activeAmong returns how many of a broker's groups have members, or nil if that is not known.
+func activeAmong(groups *coordsvcv1.Total, node int32, survey *inspect.Survey) *coordsvcv1.Total {
+	if groups == nil {
+		return nil
+	}
+	active, hasStates := survey.Counts[kafkawire.KeyTypeGroup].Active[node]
+	if !hasStates && groups.GetCount() > 0 {
+		return nil
+	}
+	return ifKnown(&coordsvcv1.Total{Count: active, Complete: groups.GetComplete()})
 }
 
 // ifKnown returns nil in place of "at least 0", which a caller could mistake for none.
