@@ -34,7 +34,7 @@ func (explainCmd) Help() string {
     coordsvc explain --strict orders && echo healthy
     coordsvc keys -b 2 -o name | coordsvc explain -
 
-The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It also says why a client is stuck, if Kafka reports the cause. It never creates an internal topic.
+The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It also says why a client is stuck, if Kafka reports the cause. Above 20 keys, it prints each distinct problem once, with the worst last. It never creates an internal topic.
 
 Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist or has a problem; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -58,7 +58,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 
 	printWarning(inv.err, resp.GetWarning())
 	printWarning(inv.err, listWarning(keys, resp.GetResults()))
-	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
+	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, c.Type.api, resp.GetResults()) }); err != nil {
 		return err
 	}
 
@@ -83,7 +83,12 @@ func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 	return exists && d.GetProblem() == "" && e.GetPartition().GetProblem() == ""
 }
 
-func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) error {
+func printExplanations(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) error {
+	if len(results) > maxExplainedInFull {
+		printExplanationSummary(w, t, results)
+		return nil
+	}
+
 	printed := once{}
 	for i, result := range results {
 		if i > 0 {
@@ -98,18 +103,7 @@ func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) err
 
 func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) error {
 	printf(w, "%s\n", e.GetMessage())
-	if printed.first(e.GetAdvice()) != "" {
-		printf(w, "%s\n", e.GetAdvice())
-	}
-	printCommand(w, printed.first(e.GetCommand()))
-	for _, s := range e.GetSuggestions() {
-		if s.GetPhrase() == "" { // the advice doesn't mention it
-			printCommand(w, printed.first(wordsFor(s)))
-		}
-	}
-	if last := e.GetLastResort(); last != nil && printed.first(lastResortText(last)) != "" {
-		printf(w, "%s\n", lastResortText(last))
-	}
+	printAdvice(w, e, printed)
 	if warning := e.GetPartition().GetWarning(); warning != "" {
 		printf(w, "Warning: %s\n", warning)
 	}
@@ -117,14 +111,7 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 		return err
 	}
 
-	var gaps []*coordsvcv1.Gap
-	for _, gap := range e.GetGaps() {
-		if printed.first(gapText(gap)) != "" {
-			gaps = append(gaps, gap)
-		}
-	}
-
-	if gaps != nil {
+	if gaps := newGaps(e, printed); gaps != nil {
 		fmt.Fprintln(w)
 		printByCause(w, gaps)
 		printGrants(w, gaps, printed)
@@ -138,6 +125,32 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE")
 	printf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p))
 	return table.Flush()
+}
+
+// printAdvice prints what to do about a key, except for the parts that were printed before.
+func printAdvice(w io.Writer, e *coordsvcv1.Explanation, printed once) {
+	if printed.first(e.GetAdvice()) != "" {
+		printf(w, "%s\n", e.GetAdvice())
+	}
+	printCommand(w, printed.first(e.GetCommand()))
+	for _, s := range e.GetSuggestions() {
+		if s.GetPhrase() == "" { // the advice doesn't mention it
+			printCommand(w, printed.first(wordsFor(s)))
+		}
+	}
+	if last := e.GetLastResort(); last != nil && printed.first(lastResortText(last)) != "" {
+		printf(w, "%s\n", lastResortText(last))
+	}
+}
+
+// newGaps returns the gaps of an explanation that were not printed before.
+func newGaps(e *coordsvcv1.Explanation, printed once) (gaps []*coordsvcv1.Gap) {
+	for _, gap := range e.GetGaps() {
+		if printed.first(gapText(gap)) != "" {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
 }
 
 // printDescription prints the state, topics and members of a key. It prints nothing if the key doesn't exist, because

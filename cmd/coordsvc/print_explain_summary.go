@@ -1,0 +1,135 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// This file prints the explanations of many keys so that they fit on a screen.
+
+// maxExplainedInFull is the number of keys up to which explain prints everything about each key.
+const maxExplainedInFull = 20
+
+// affectedKeysFilter selects the keys for which isAffected is true.
+const affectedKeysFilter = `-o json | jq -r '.results[] | select(.explanation | .finding != "SERVING" or .advice != "") | .key'`
+
+func isAffected(e *coordsvcv1.Explanation) bool {
+	return e.GetFinding() != "SERVING" || e.GetAdvice() != ""
+}
+
+// findingsByUrgency lists the values of Explanation.finding, with the worst last. PARTITIONS_CHANGED is the worst, because
+// the restart that other advice may lead to would lose offsets.
+var findingsByUrgency = []string{
+	"SERVING", "NOT_CHECKED", "NOT_ALLOWED", "TOPIC_MISSING", "BROKER_STARTING", "LOADING", "INVALID_ANSWER", "LISTENER_MISSING",
+	"COMMITS_FAIL", "NOT_SERVING", "UNREACHABLE", "TOPIC_CANNOT_BE_CREATED", "NO_LEADER", "PARTITIONS_CHANGED",
+}
+
+// A problemKind is what the keys with the same problem have in common.
+type problemKind struct{ finding, cause, advice string }
+
+// A sharedProblem is a problem and the keys that have it. Its example is the explanation of the first key.
+type sharedProblem struct {
+	problemKind
+
+	example *coordsvcv1.Explanation
+	keys    []string
+}
+
+func (p *sharedProblem) urgency() int {
+	isAbsent := p.example.GetDescription() != nil && !p.example.GetDescription().GetExists()
+	if p.finding == "SERVING" && isAbsent { // no client is stuck
+		return -1
+	}
+	return slices.Index(findingsByUrgency, p.finding)
+}
+
+// sharedProblems returns each distinct problem once, with the worst last. Problems with the same advice are neighbors.
+func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProblem) {
+	known := map[problemKind]*sharedProblem{}
+	for _, result := range results {
+		e := result.GetExplanation()
+		if !isAffected(e) {
+			continue
+		}
+
+		kind := problemKind{e.GetFinding(), e.GetCause(), e.GetAdvice()}
+		if kind.finding == "NOT_ALLOWED" { // its advice names the key
+			kind.advice = ""
+		}
+		if known[kind] == nil {
+			known[kind] = &sharedProblem{problemKind: kind, example: e}
+			list = append(list, known[kind])
+		}
+		known[kind].keys = append(known[kind].keys, displayKey(result.GetKey()))
+	}
+
+	slices.SortStableFunc(list, func(a, b *sharedProblem) int {
+		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(a.advice, b.advice), cmp.Compare(len(a.keys), len(b.keys)))
+	})
+	return list
+}
+
+// printExplanationSummary prints what coordsvc could not check, a line for the healthy keys, and then each problem once.
+func printExplanationSummary(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) {
+	printed := once{}
+	var gaps []*coordsvcv1.Gap
+	for _, result := range results {
+		gaps = append(gaps, newGaps(result.GetExplanation(), printed)...)
+		if warning := printed.first(result.GetExplanation().GetPartition().GetWarning()); warning != "" {
+			printf(w, "Warning: %s\n", warning)
+		}
+	}
+	printGaps(w, gaps)
+	printHealthyKeys(w, t, results)
+
+	problems := sharedProblems(results)
+	if problems != nil {
+		fmt.Fprintln(w, "To list all affected keys, add: "+affectedKeysFilter)
+	}
+	for i, p := range problems {
+		const maxNames = 3
+		printf(w, "\n%s (%s): %s\n", english.Count(len(p.keys), keyNouns[t]), p.finding, english.Some(p.keys, maxNames, len(p.keys)))
+		printf(w, "%s\n", p.example.GetMessage())
+
+		nextHasSameAdvice := i+1 < len(problems) && problems[i+1].example.GetAdvice() == p.example.GetAdvice()
+		if !nextHasSameAdvice {
+			printAdvice(w, p.example, once{})
+		}
+	}
+}
+
+var keyNouns = map[coordsvcv1.KeyType]string{
+	coordsvcv1.KeyType_GROUP:       "group",
+	coordsvcv1.KeyType_TRANSACTION: "transactional id",
+	coordsvcv1.KeyType_SHARE:       "share partition",
+}
+
+// printHealthyKeys prints one line for the keys without a problem, if there are any.
+func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) {
+	var healthy, unchecked int
+	for _, result := range results {
+		e := result.GetExplanation()
+		if isAffected(e) {
+			continue
+		}
+		healthy++
+		if e.GetDescription().GetState() == "" && t != coordsvcv1.KeyType_SHARE { // share partitions have no state
+			unchecked++
+		}
+	}
+	if healthy == 0 {
+		return
+	}
+
+	printf(w, "%s of %s %s a working coordinator", english.Number(healthy), english.Count(len(results), keyNouns[t]), english.Form(healthy, "has", "have"))
+	if unchecked > 0 {
+		printf(w, ", but coordsvc could not check the state of %s.\n", english.Count(unchecked, keyNouns[t]))
+	} else {
+		printf(w, " and no known problem.\n")
+	}
+}
