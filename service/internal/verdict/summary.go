@@ -59,6 +59,10 @@ func (r *Report) Summary() Summary {
 		}
 		s = r.headline(link, english.Brokers(lead.suspects)+" may have just failed")
 		s.addEffects(lead.effects)
+	case crash >= 0 && !lead.isFault: // report a likely crash before anything else that coordsvc could not check
+		lead = r.Reasons[crash]
+		s = r.headline(", because ", lead.cause)
+		s.addEffects(lead.effects)
 	default:
 		s = r.headline(", because ", lead.cause)
 	}
@@ -235,7 +239,7 @@ func (r *Report) nextStep(lead Reason) suggest.Advice {
 		return suggest.Join(lead.action, r.goOnWithout(english.Form(len(r.ignorable), "it", "them")))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
-	case r.lastsOnlyUnchecked():
+	case r.lastsOnlyUnchecked(), lead.suspects != nil:
 		return suggest.Join(lead.action, lasting[0].action)
 	// Waiting will solve the main problem, but not all the others. Give advice about the first problem that needs the
 	// operator's action.
