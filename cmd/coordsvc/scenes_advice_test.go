@@ -147,3 +147,47 @@ func TestHealthCommandWarnsThatAnUnknownBrokerIDMayBeATypo(t *testing.T) {
 		require.NotContains(t, outage.run(t, "is-whole", "1", "2", "3").out, "check the id")
 	})
 }
+
+func TestCrashComesBeforeWhatAnAuthorizerMayHide(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		layout := democluster.Scene("hidden-topic")
+		layout.Crashed = []int32{3}
+		s := n.startLayout(t, layout)
+
+		for _, command := range []string{"is-whole", "ok-to-stop 2", "ok-to-stop 3"} {
+			got := s.run(t, splitArgs(command)...)
+			require.Equal(t, exitFailed, got.code, got)
+			require.Regexp(t, `^.*could not check broker 3\.\n  - Broker 3 is refusing connections`, got.out)
+			require.Contains(t, got.out, "check the log of broker 3")
+			require.NotRegexp(t, "start Kafka|topics that ACLs may hide", got.out+got.err)
+		}
+		require.Contains(t, s.run(t, "is-whole").out, "Grant coordsvc DESCRIBE on TOPIC *", "the topic on broker 2 is still hidden")
+	})
+}
+
+func TestExplainPromisesAnotherLeaderOnlyIfAReplicaCanTakeOver(t *testing.T) {
+	t.Parallel()
+
+	for says, lagging := range map[string][]int32{"another leader within 20 seconds": nil, "No other in-sync replica can take over": {1, 3}} {
+		simulate(t, func(t *testing.T, n network) {
+			layout := democluster.Scene("hidden-quorum") // the quorum would still hear the broker
+			layout.Crashed = []int32{2}
+			layout.Lagging = map[int32][]int32{43: lagging} // the partition of billing-daily
+			got := n.startLayout(t, layout).run(t, "explain", "billing-daily")
+			require.Contains(t, got.out, says)
+			require.Equal(t, lagging == nil, strings.Contains(got.out, "20 seconds"), got.out)
+		})
+	}
+}
+
+func TestExplainListsOtherCausesOnlyWithoutANearMatch(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}})
+		require.Regexp(t, `Did you mean "orders"\?.*\nCheck the spelling of the group id\.\n\n`, s.run(t, "explain", "ordres").out)
+		require.Contains(t, s.run(t, "explain", "warehouse").out, "may also have expired")
+	})
+}
