@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,6 +56,16 @@ func troubles() map[string]trouble {
 		},
 		"no DNS for one broker": func(t *testing.T, n network) *advisingService {
 			return n.namedBrokers(t, "kafka-2", dnstest.Dead).serveAsEU(t, "kafka-1:9092")
+		},
+		"no DNS for one address, and no route to the other": func(t *testing.T, n network) *advisingService {
+			n = n.namedBrokers(t, "kafka", dnstest.Dead)
+			n.Dial = func(ctx context.Context, protocol, address string) (net.Conn, error) {
+				if address == "10.0.0.9:9092" {
+					return nil, &net.OpError{Op: "dial", Net: protocol, Err: syscall.EHOSTUNREACH}
+				}
+				return n.memory.DialContext(ctx, protocol, address)
+			}
+			return n.serveAsEU(t, "kafka-1:9092,10.0.0.9:9092")
 		},
 		"unreachable advertised addresses": func(t *testing.T, n network) *advisingService {
 			return n.serveAsEU(t, n.startLayout(t, advertisesClosedPorts).cluster.Addrs()[0])
