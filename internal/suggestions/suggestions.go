@@ -55,7 +55,10 @@ func OfError(err error) (all []*coordsvcv1.Suggestion) {
 	return all
 }
 
-// Replacer returns a function that puts a client's words in place of the suggestions' phrases.
+var quotedName = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`)
+
+// Replacer returns a function that puts a client's words in place of the suggestions' phrases. It leaves quoted names alone,
+// because a user's key may contain a phrase.
 func Replacer(list []*coordsvcv1.Suggestion, wordsFor func(*coordsvcv1.Suggestion) string) func(string) string {
 	var pairs []string
 	for _, s := range list {
@@ -63,17 +66,14 @@ func Replacer(list []*coordsvcv1.Suggestion, wordsFor func(*coordsvcv1.Suggestio
 			pairs = append(pairs, s.GetPhrase(), wordsFor(s))
 		}
 	}
-	return func(text string) string { return replace(text, slices.Clip(pairs)...) }
-}
 
-var quotedName = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`)
-
-// replace works like [strings.Replacer], but leaves quoted names alone, because a user's key may contain a phrase.
-func replace(text string, pairs ...string) string {
-	for _, name := range quotedName.FindAllString(text, -1) {
-		pairs = append(pairs, name, name)
+	return func(text string) string {
+		all := slices.Clip(pairs)
+		for _, name := range quotedName.FindAllString(text, -1) {
+			all = append(all, name, name)
+		}
+		return strings.NewReplacer(all...).Replace(text)
 	}
-	return strings.NewReplacer(pairs...).Replace(text)
 }
 
 // Reword applies [Replacer] to the adviceFields of a response.
