@@ -8,20 +8,25 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// keyNotes returns one notice for each kind of likely mistake in the keys, such as quotes or a list on one line.
-func keyNotes(results []*result) (notes []notice) {
+// keyNotes returns one notice for each kind of likely mistake in the keys, such as quotes or a list on one line. It takes a
+// result for each key, or nil if the lookup has failed.
+func keyNotes(keys []string, results []*result) (notes []notice) {
 	var kinds []keytext.Warning
+	var unconfirmed []string          // the odd keys that are not known to exist, which may be lines of a pasted list
 	affected := map[string][]string{} // the keys, by their problem
-	keys := keysOf(results)
-	for i, r := range results {
-		w, ok := keytext.WarningAt(keys, i, r.GetExplanation().GetDescription().GetExists())
+	for i, key := range keys {
+		exists := results != nil && results[i].GetExplanation().GetDescription().GetExists()
+		w, ok := keytext.WarningAt(keys, i, exists)
 		if !ok {
 			continue
 		}
 		if affected[w.Problem] == nil {
 			kinds = append(kinds, w)
 		}
-		affected[w.Problem] = append(affected[w.Problem], keys[i])
+		affected[w.Problem] = append(affected[w.Problem], key)
+		if !exists {
+			unconfirmed = append(unconfirmed, key)
+		}
 	}
 
 	for _, w := range kinds {
@@ -29,7 +34,7 @@ func keyNotes(results []*result) (notes []notice) {
 		switch {
 		case w.Problem == keytext.ListProblem:
 			note.Text = "coordsvc treats each line as one key."
-			note.Control = splitting(affected[w.Problem])
+			note.Control = splitting(keys, unconfirmed)
 		case w.Advice == keytext.ListAdvice:
 			note.Text = "coordsvc treats each line as one key, so remove the lines that are not keys."
 		}
@@ -47,12 +52,12 @@ func subjectFor(keys []string) string {
 	return english.Form(len(keys), "", "Each of ") + english.Some(names, len(names), len(keys))
 }
 
-// splitParam names the lines of a submitted form that are lists, and must be split into their words.
+// splitParam names the lines of a submitted form that are lists or parts of one, and must be split into their words.
 const splitParam = "split"
 
-// splitting returns a control that splits the lists, or nil if they have no words.
-func splitting(lists []string) *control {
-	if splitLists(lists, lists) == nil {
+// splitting returns a control that splits the lists, or nil if no key would remain.
+func splitting(keys, lists []string) *control {
+	if splitLists(keys, lists) == nil {
 		return nil
 	}
 	return &control{"Look up the names separately", url.Values{splitParam: lists}.Encode()}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console"
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
 func lookupOf(keys ...string) string { return "lookup?" + url.Values{"keys": keys}.Encode() }
@@ -88,4 +89,45 @@ func (r reply) withoutCopies() string { return copiedText.ReplaceAllString(r.htm
 
 func (r reply) flagsInAdvice() []string {
 	return anyFlag.FindAllString(reply{html: r.withoutCopies()}.text(), -1)
+}
+
+// paste submits the text in the lookup form, and returns the page that opens.
+func (c client) paste(path, text string) reply {
+	return c.press(c.get(path), "Check again", url.Values{"keys": {text}})
+}
+
+func TestPastedListBecomesItsNames(t *testing.T) {
+	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
+		const two = "orders\nmy group"
+		for list, want := range map[string]string{
+			`["orders","my group"]`:                                   two,
+			"[\r\n  \"orders\",\r\n  \"my group\"\r\n]\r\n":           two,
+			"{\n \"groups\": [\n  \"orders\",\n  \"my group\"\n ]\n}": two,
+			`{"groups":["orders","my group"]}`:                        two,
+			"---\ngroups:\n  - orders # old\n  - 'my group'":          two,
+			"('orders', 'my group',)":                                 two,
+			"{'orders',\n 'my group'}":                                two,
+			"[\norders\nmy group\n]":                                  two,
+			"- orders":                                                "orders",
+			"groups: [orders]":                                        "orders",
+			"[a[0],\nb]":                                              "a[0]\nb",
+			"a, b,\napp-1\n-x\na[0]\ng:topicId:0\neu,us":              "a\nb\napp-1\n-x\na[0]\ng:topicId:0\neu,us",
+		} {
+			page := c.press(c.paste("lookup", list), "Look up the names separately", nil)
+			require.Equal(t, []string{want}, c.formOf(page).fields["keys"], list)
+			require.NotContains(t, page.text(), "looks like", list)
+		}
+	})
+}
+
+func TestPastedListCanBeSplitAfterTheLookupHasRejectedIt(t *testing.T) {
+	simulateCluster(t, democluster.Scene("staging"), func(t *testing.T, c client) {
+		const share = "orders:AAAAAAAAAAAAAAAAAAAAAQ:0"
+		invalid := c.paste("lookup?keyType=SHARE", "[\n\""+share+"\"\n]")
+		c.press(invalid, "Look up the names separately", nil).requireText(t, http.StatusOK, "is the coordinator for "+share)
+
+		c = c.as(consoletest.Billing)
+		denied := c.get(lookupOf("- billing-daily"))
+		c.press(denied, "Look up the names separately", nil).requireText(t, http.StatusOK, "is the coordinator for billing-daily")
+	})
 }

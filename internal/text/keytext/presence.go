@@ -19,7 +19,7 @@ func WarningAt(lines []string, i int, exists bool) (warning Warning, ok bool) {
 		kinds = slices.DeleteFunc(slices.Clone(kinds), func(odd oddity) bool { return odd.advice == ListAdvice })
 	} else {
 		list := slices.IndexFunc(kinds, func(odd oddity) bool { return odd.problem == ListProblem })
-		kinds = slices.Insert(slices.Clone(kinds), list, oddity{hasSeveralWords, ListProblem, ListAdvice})
+		kinds = slices.Insert(slices.Clone(kinds), list, oddity{hasListSyntax, ListProblem, ListAdvice})
 	}
 
 	for _, odd := range kinds {
@@ -30,23 +30,36 @@ func WarningAt(lines []string, i int, exists bool) (warning Warning, ok bool) {
 	return Warning{}, false
 }
 
-// hasSeveralWords leaves out a key in quotes, because the quotes are the more likely mistake.
-func hasSeveralWords(key string) bool { return len(Words(key)) > 1 && !isQuoted(key) }
+// hasListSyntax reports whether [Words] would split the key, or remove more than the quotes and whitespace around it, which
+// have warnings of their own.
+func hasListSyntax(key string) bool {
+	return strings.Join(Words(key), "") != Unquoted(strings.TrimSpace(key))
+}
 
-// word matches a word in a list: text in a pair of quotes, or else a run of characters other than separators.
-var word = regexp.MustCompile(strings.NewReplacer("DOUBLE", doubleQuotes, "SINGLE", singleQuotes).Replace(
-	`[DOUBLE][^DOUBLE]*[DOUBLE]|[SINGLE][^SINGLE]*[SINGLE]|[^\s\pZ,;|，、；]+`))
+const (
+	// delimiters are the characters that end a word: whitespace, commas and the like, and brackets.
+	delimiters = `\s\pZ,;|，、；()\[\]{}`
+	// bracketPair matches brackets that are part of a word, as in orders[1] or {tenant}.
+	bracketPair = `[(\[{][^` + delimiters + doubleQuotes + singleQuotes + `]*[)\]}]`
+	quotedText  = `[` + doubleQuotes + `][^` + doubleQuotes + `]*[` + doubleQuotes + `]|[` + singleQuotes + `][^` + singleQuotes + `]*[` + singleQuotes + `]`
+)
 
-// Words splits a key that looks like a list at whitespace, commas and similar separators, unless they are in quotes. It
-// removes the quotes around each word, and the brackets around a printed list.
-func Words(key string) (words []string) {
-	if strings.HasPrefix(key, "[") && isPrintedList(key) {
-		key = key[1 : len(key)-1]
-	}
+var (
+	// token matches a comment, a text in quotes, or a run of characters between delimiters.
+	token = regexp.MustCompile(`#\s.*|(?:` + quotedText + `):?|(?:[^` + delimiters + `]|` + bracketPair + `)+`)
+	// notAWord matches the tokens that only give a list its form: a comment, a label such as "groups:", or a bullet.
+	notAWord = regexp.MustCompile(`^#\s|:$|^[-*•()\[\]{}]+$`)
+	// listOfOne matches a token such as [orders].
+	listOfOne = regexp.MustCompile(`^\[([^\]]*)\]$`)
+)
 
-	for _, match := range word.FindAllString(key, -1) {
-		if text := Unquoted(match); text != "" {
-			words = append(words, text)
+// Words returns the names in a list, or in one line of a list, such as JSON, YAML or a Python tuple. A name is a text in
+// quotes, or whatever stands between whitespace, separators and the list's brackets.
+func Words(line string) (words []string) {
+	for _, match := range token.FindAllString(line, -1) {
+		word := Unquoted(listOfOne.ReplaceAllString(match, "$1"))
+		if word != "" && !notAWord.MatchString(match) {
+			words = append(words, word)
 		}
 	}
 	return words
