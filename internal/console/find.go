@@ -166,7 +166,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	}
 	if e.GetDescription().GetExistsAsOtherType() {
 		other := s.Kind.other()
-		question := url.Values{"keyType": {other.Type.String()}, "keys": keysOf(same)}
+		question := url.Values{"keyType": {other.Type.String()}} // the form keeps all of its keys
 		section.Problem.Control = replacing("Look up the "+other.Noun+english.Form(len(same), "", "s"), question)
 	}
 	if f.name == notAllowed {

@@ -60,9 +60,16 @@ func TestLookupAndExplainSayWhatIsWrongInWholeSentences(t *testing.T) {
 			page.requireText(t, http.StatusOK, want...)
 			require.Empty(t, page.flagsInAdvice(), path)
 		}
+	})
+}
 
+func TestLookupOfTheOtherKeyTypeKeepsTheList(t *testing.T) {
+	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
 		page := c.press(c.get(lookupOf("ledger-1", "ledger-2", "orders")), "Look up the transactional ids", nil)
-		page.requireText(t, http.StatusOK, "Both transactional ids have a coordinator Checked")
+		page.requireText(t, http.StatusOK, "1 of 3 transactional ids does not exist", "A group has this name.", "ledger-1", "Found")
+
+		page = c.press(page, "Look up the group", nil)
+		require.Equal(t, url.Values{"keyType": {"GROUP"}, "keys": {"ledger-1\nledger-2\norders"}}, c.formOf(page).fields)
 	})
 }
 
