@@ -98,8 +98,9 @@ func (k *keyKind) causeFor(r *result, count int) string {
 		return english.Form(count, "A "+noun+" has this name. ", english.Capitalized(noun)+"s have these names. ") + e.GetCause()
 	case findingOf(r).name == doesNotExist && similar != "":
 		return "Did you mean " + shortName(similar).String() + "?"
-	case findingOf(r).name == doesNotExist:
-		return cmp.Or(e.GetCause(), "Kafka returns a coordinator for any name, so check the spelling. The key may also have expired because it wasn't used.")
+	case findingOf(r).name == doesNotExist: // don't blame the spelling, because the service doesn't always check the other key type
+		return cmp.Or(e.GetCause(), "Kafka returns a coordinator for any name, so make sure that you chose the right key type and cluster. "+
+			"The key may also have expired because it wasn't used.")
 	default:
 		return e.GetCause()
 	}

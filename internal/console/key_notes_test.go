@@ -138,3 +138,18 @@ func TestPastedListCanBeSplitAfterTheLookupHasRejectedIt(t *testing.T) {
 		c.press(denied, "Look up the names separately", nil).requireText(t, http.StatusOK, "is the coordinator for billing-daily")
 	})
 }
+
+func TestMissingKeyIsNotCalledATypoIfItMayHaveTheOtherType(t *testing.T) {
+	requireAdvice := func(t *testing.T, page reply) {
+		t.Helper()
+		page.requireText(t, http.StatusOK, "not exist", "the right key type")
+		require.NotContains(t, page.text(), "spelling")
+	}
+	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
+		requireAdvice(t, c.get(lookupOf(append(democluster.Names(20), "ledger-1")...)))
+		c.get(lookupOf("ordres")).requireText(t, http.StatusOK, "Did you mean orders?")
+	})
+	simulateCluster(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger-1"}}, func(t *testing.T, withPolicy client) {
+		requireAdvice(t, withPolicy.get("explain?key=ledger-1"))
+	})
+}
