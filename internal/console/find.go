@@ -58,7 +58,7 @@ func (s *findScreen) headline(results []*result) headline {
 		switch name := findingOf(r).name; {
 		case r.GetError() != nil:
 			failed++
-		case name == notChecked:
+		case name == notChecked, name == notDescribed:
 			unchecked++
 		case name == doesNotExist:
 			missing++
@@ -74,33 +74,38 @@ func (s *findScreen) headline(results []*result) headline {
 	if len(results) == 2 {
 		all = "Both " + s.Kind.Noun + "s"
 	}
+	var text string
 	switch {
 	case failed > 0:
-		return plainHeadline(fmt.Sprintf("%d of %s %s no known coordinator", failed, counted, english.Form(failed, "has", "have")))
+		text = fmt.Sprintf("%d of %s %s no known coordinator", failed, counted, english.Form(failed, "has", "have"))
 	case missing == len(results) && missing == 2:
-		return plainHeadline("Neither " + s.Kind.Noun + " exists")
+		text = "Neither " + s.Kind.Noun + " exists"
 	case missing == len(results):
-		return plainHeadline("None of the " + counted + " exists")
+		text = "None of the " + counted + " exists"
 	case missing > 0 && troubled > 0:
-		return plainHeadline(fmt.Sprintf("%d of %s %s a problem, and %d %s not exist",
-			troubled, counted, english.Form(troubled, "has", "have"), missing, english.Form(missing, "does", "do")))
+		text = fmt.Sprintf("%d of %s %s a problem, and %d %s not exist",
+			troubled, counted, english.Form(troubled, "has", "have"), missing, english.Form(missing, "does", "do"))
 	case missing > 0:
-		return plainHeadline(fmt.Sprintf("%d of %s %s not exist", missing, counted, english.Form(missing, "does", "do")))
+		text = fmt.Sprintf("%d of %s %s not exist", missing, counted, english.Form(missing, "does", "do"))
 	case troubled == len(results):
-		return plainHeadline(all + " have a coordinator, but each has a problem")
+		text = all + " have a coordinator, but each has a problem"
 	case troubled > 0:
-		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+		text = fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have"))
 	case unchecked == len(results):
-		return plainHeadline(all + " have a coordinator, but coordsvc could not check them")
+		text = all + " have a coordinator, but coordsvc could not check them"
 	case unchecked > 0:
-		return plainHeadline(fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked))
+		text = fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked)
 	case atRisk == len(results):
-		return plainHeadline(all + " have a coordinator, but each is at risk")
+		text = all + " have a coordinator, but each is at risk"
 	case atRisk > 0:
-		return plainHeadline(fmt.Sprintf("%s have a coordinator, but %d %s at risk", all, atRisk, english.Form(atRisk, "is", "are")))
+		text = fmt.Sprintf("%s have a coordinator, but %d %s at risk", all, atRisk, english.Form(atRisk, "is", "are"))
 	default:
-		return plainHeadline(all + " have a coordinator")
+		text = all + " have a coordinator"
 	}
+	if unchecked > 0 && failed+missing+troubled > 0 { // otherwise the other keys would seem to be fine
+		text += "; coordsvc could not check " + english.Number(unchecked) + " more"
+	}
+	return plainHeadline(text)
 }
 
 // byCause divides the results into sections of keys that have the same status (see findingOf), cause and displayed advice.
@@ -111,6 +116,7 @@ func (s *findScreen) byCause(results []*result) (sections [][]*result) {
 		order := cmp.Or(
 			cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)),
 			cmp.Compare(s.Kind.causeFor(a, 1), s.Kind.causeFor(b, 1)),
+			cmp.Compare(missingDescription(a), missingDescription(b)),
 		)
 		// Don't compare the advice of denied or nonexistent keys. It can contain the key's name, so each key would get a
 		// section of its own. The page shows one piece of advice for a whole section of denied keys, and none for
@@ -159,7 +165,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	cause := s.Kind.causeFor(same[0], len(same))
 	section.Problem = &notice{
 		Tone: f.state.Tone, Lead: f.prefix + s.Kind.count(len(same)) + english.Form(len(same), f.singularSuffix, f.pluralSuffix) + ".",
-		Text: cause + " " + e.GetAdvice(), Command: e.GetCommand(),
+		Text: sentence(missingDescription(same[0])) + " " + cause + " " + e.GetAdvice(), Command: e.GetCommand(),
 	}
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key
 		section.Reason, section.Problem.Text = "", cause

@@ -28,11 +28,12 @@ const (
 
 	topicIsMissing = "TOPIC_MISSING"
 
-	// These three statuses exist only in the console. The API reports SERVING in each case, and findingOf derives the more
+	// These four statuses exist only in the console. The API reports SERVING in each case, and findingOf derives the more
 	// specific status from the details of the key and its partition.
 	doesNotExist = "does not exist"
 	hasProblem   = "has a problem"
 	hasWarning   = "has a warning"
+	notDescribed = "is not described"
 )
 
 // findings holds the wording for each status that a key can have. The lookup page shows the statuses in this order. The
@@ -53,19 +54,23 @@ var findings = []finding{
 	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but needs attention", " have a coordinator, but need attention"},
 	{doesNotExist, mark{warn, "Does not exist"}, "", " does not exist", " do not exist"},
 	{notChecked, mark{warn, "Not checked"}, "coordsvc could not check ", "", ""},
+	{notDescribed, mark{warn, "Not checked"}, "", " has a coordinator, but was not checked", " have a coordinator, but were not checked"},
 	{hasWarning, mark{warn, "At risk"}, "", " is served, but at risk", " are served, but at risk"},
 	{name: serving, state: mark{fine, "Found"}},
 }
 
-// works reports whether this finding confirms that the key is served, with at most a warning.
-func (f finding) works() bool { return f.name == serving || f.name == hasWarning }
+// works reports whether this finding confirms that the key is served, and reports no problem.
+func (f finding) works() bool {
+	return f.name == serving || f.name == hasWarning || f.name == notDescribed
+}
 
 func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
 }
 
 // findingOf returns the finding to show for a result. It replaces SERVING with a more specific finding if the key doesn't
-// exist, or has a problem or a warning. It replaces TOPIC_MISSING if coordsvc could not rule out that the key exists.
+// exist, has a problem or a warning, or was not described. It replaces TOPIC_MISSING if coordsvc could not rule out that the
+// key exists.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {
@@ -76,10 +81,23 @@ func findingOf(r *result) finding {
 		name = doesNotExist
 	case d.GetProblem() != "", r.GetExplanation().GetPartition().GetProblem() != "":
 		name = hasProblem
+	case missingDescription(r) != "":
+		name = notDescribed
 	case r.GetExplanation().GetPartition().GetWarning() != "":
 		name = hasWarning
 	}
 	return findings[findingIndex(name)]
+}
+
+// missingDescription returns a clause such as "coordsvc could not check whether the key exists, and its state", or "" if
+// the key's state is known or there is none to check.
+func missingDescription(r *result) string {
+	for _, gap := range r.GetExplanation().GetGaps() {
+		if gap.GetKind() == "DESCRIPTION" && r.GetExplanation().GetDescription().GetState() == "" {
+			return "coordsvc could not check " + gap.GetFact()
+		}
+	}
+	return ""
 }
 
 // causeFor returns the text that says what is wrong with a key, or with each of count keys that have the same cause. The
@@ -91,7 +109,7 @@ func (k *keyKind) causeFor(r *result, count int) string {
 		return e.GetPartition().GetProblem()
 	case findingOf(r).name == hasProblem:
 		return sentence(english.Form(count, "The ", "Each ") + k.Noun + " " + e.GetDescription().GetProblem())
-	case findingOf(r).name == hasWarning:
+	case findingOf(r).name == hasWarning, findingOf(r).name == notDescribed:
 		return e.GetPartition().GetWarning()
 	case e.GetDescription().GetExistsAsOtherType():
 		noun := k.other().Noun
