@@ -10,7 +10,44 @@ import (
 
 type partitionList struct {
 	Choices []choice
+	Totals  totalsTable
 	Tables  []partitionTable
+}
+
+// A totalsTable shows how many partitions and keys each broker has.
+type totalsTable struct {
+	Heads []string
+	Rows  []totalsRow
+}
+
+type totalsRow struct {
+	Node   int32
+	Counts []string // one for each head
+}
+
+// Long reports whether the table would push the partitions off the screen. The page then shows it last.
+func (t totalsTable) Long() bool { return len(t.Rows) > maxFewBrokers }
+
+// newTotalsTable returns the brokers' totals. If the user has chosen a key type, it leaves out the other types' columns.
+func newTotalsTable(list []*coordsvcv1.BrokerTotals, chosen *keyKind) (table totalsTable) {
+	addColumn := func(head string, kind *keyKind, total func(*coordsvcv1.BrokerTotals) *coordsvcv1.Total) {
+		if chosen != nil && chosen != kind {
+			return
+		}
+		table.Heads = append(table.Heads, head)
+		for i, b := range list {
+			table.Rows[i].Counts = append(table.Rows[i].Counts, atLeast(int(total(b).GetCount()), !total(b).GetComplete()))
+		}
+	}
+
+	for _, b := range list {
+		table.Rows = append(table.Rows, totalsRow{Node: b.GetNodeId()})
+	}
+	addColumn("Partitions led", chosen, (*coordsvcv1.BrokerTotals).GetPartitions)
+	addColumn("Groups", groups, (*coordsvcv1.BrokerTotals).GetGroups)
+	addColumn("Transactional ids", transactions, (*coordsvcv1.BrokerTotals).GetTransactionalIds)
+	addColumn("Active groups", groups, (*coordsvcv1.BrokerTotals).GetActiveGroups)
+	return table
 }
 
 // A choice is one of several links that switch between the views of a page.

@@ -3,13 +3,16 @@ package console_test
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/console"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
@@ -82,4 +85,35 @@ func TestOnlyThePartitionsPageFiltersByBroker(t *testing.T) {
 	simulateCluster(t, democluster.Scene("one-down"), func(t *testing.T, c client) {
 		c.get("partitions?nodeIds=1").requireText(t, http.StatusOK, "No partition matches")
 	})
+}
+
+func TestPartitionsPageShowsTheTotalsOfEachBroker(t *testing.T) {
+	const all = "Transactional ids Active groups "
+	for _, test := range []struct{ scene, query, want string }{
+		{"prod-eu", "", all + "1 51 809 180 645 2 51 823 188 662 3 48 754 172 602 Groups in"},
+		{"staging", "?keyType=GROUP&nodeIds=2", "Groups Active groups 2 17 9 7 Groups in"},
+		{"staging", "?keyType=SHARE", "Partitions led 1 17 2 17 3 16 Share"},
+		{"crashed", "", all + "1 51 809 0 645 2 51 unknown unknown unknown 3"}, //nolint:dupword // one for each column
+		{"loading", "", all + "1 51 ≥ 6 0 ≥ 5 2 51 9 0 7"},
+		{"prod-us", "", "Share partitions in __share_group_state"},
+	} {
+		simulateCluster(t, democluster.Scene(test.scene), func(t *testing.T, c client) {
+			page := c.get("partitions" + test.query)
+			page.requireText(t, http.StatusOK, test.want)
+			require.Equal(t, 1, strings.Count(page.text(), "Totals per broker"))
+			require.NotContains(t, page.text(), "preferred leader election")
+		})
+	}
+}
+
+func TestPartitionsPageSaysIfAPreferredLeaderElectionWouldMoveLeaders(t *testing.T) {
+	for totals, want := range map[string]string{
+		`{"partitionsNotPreferred":1},{}`:                            "1 partition isn't led by its",
+		`{"partitionsNotPreferred":1},{"partitionsNotPreferred":16}`: "17 partitions aren't led by their",
+	} {
+		api := scriptedAPI{json: `{"brokers":[{"nodeId":1}],"totals":[` + totals + `]}`}
+		page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/partitions")
+		page.requireText(t, http.StatusOK, want+" preferred leader, although it is in sync. Run a preferred leader election.")
+		require.Contains(t, page.html, `repairs.md#rebalance-the-coordinators"`)
+	}
 }
