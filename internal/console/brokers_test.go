@@ -62,3 +62,12 @@ func TestHeadlineOfBrokersMentionsAUserTopicThatRejectsWrites(t *testing.T) {
 		require.Equal(t, "All 3 brokers are up", headline)
 	})
 }
+
+func TestBrokersPageNamesTheActiveControllerIfItIsKnown(t *testing.T) {
+	for scene, want := range map[string][]string{"staging": {"Broker 1"}, "one-down": {"Broker 2"}, "racks": {"Node 7"}, "hidden-quorum": nil, "no-quorum": nil} {
+		simulateCluster(t, democluster.Scene(scene), func(t *testing.T, c client) {
+			page := reply{html: c.get("brokers").withoutCopies()}
+			require.Equal(t, want, page.findAll(`(\w+ \d+) is the active controller`), scene)
+		})
+	}
+}
