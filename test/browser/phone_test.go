@@ -2,6 +2,7 @@ package browser
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -70,4 +71,19 @@ func TestChartLeadsToTheLeadersOfEachKeyTypeOnAPhone(t *testing.T) {
 		require.Len(t, leaders, 50)
 		require.Equal(t, []string{"1", "2", "3"}, leaders[:3])
 	}
+}
+
+func TestLongTopicNameWrapsInAnExceptionAndInTheVerdict(t *testing.T) {
+	topic := strings.Repeat("com.example.billing_", 12)
+	layout := democluster.Scene("scratch")
+	layout.Topics = slices.Clone(layout.Topics)
+	layout.Topics[slices.IndexFunc(layout.Topics, func(t democluster.Topic) bool { return t.Name == "scratch" })].Name = topic
+
+	b := onPhone(t, 390, layout, "ok-to-stop?nodeIds=2")
+	b.look("long-topic-suggested")
+	b.follow(".exception button", `SAFE to stop broker 2, ignoring topic "`+topic+`"`)
+	b.look("long-topic-ignored")
+
+	layout.Down = []int32{2}
+	onPhone(t, 390, layout, "lookup").look("long-topic-start")
 }
