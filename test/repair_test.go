@@ -150,13 +150,16 @@ func moveCoordinators(t *testing.T, version string) *incident {
 	}
 
 	in.term.set("BUSY", strconv.Itoa(int(busy)))
+	in.term.write("undo.json", "") // an empty file must not count as the saved order
 	in.follow("move-all-coordinators-off-a-broker")
-	awaitTotals(`0 +0 +0`)
+	in.follow("move-all-coordinators-off-a-broker") // a repetition must keep undo.json
+	awaitTotals(`0 +0 +0 +0`)
 	require.NotEqual(t, busy, in.partition(offsetsTopic).Leader)
 
-	in.term.run(`kafka-reassign-partitions.sh --bootstrap-server "$BROKER" --reassignment-json-file undo.json --execute
-		kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --path-to-json-file undo.json`)
-	awaitTotals(`2 +[1-9]\d* +\S+`)
+	// Restoring the order moves no leader, so it leaves the cluster as a restart does.
+	in.term.run(`kafka-reassign-partitions.sh --bootstrap-server "$BROKER" --reassignment-json-file undo.json --execute`)
+	in.follow("rebalance-the-coordinators")
+	awaitTotals(`2 +[1-9]\d* +\S+ +[1-9]\d*`)
 	require.Equal(t, busy, in.partition(offsetsTopic).Leader)
 	return in
 }
