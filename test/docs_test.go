@@ -50,6 +50,7 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
+		"kafka-1.example:9092", brokers[0],
 		// The test has already started a service. Run "coordsvc config" instead, which only checks and prints the settings.
 		"coordsvc serve", "coordsvc config",
 		"coordsvc healthcheck", "COORDSVC_ADMIN_ADDRESS="+p.addresses["admin"]+" coordsvc healthcheck",
