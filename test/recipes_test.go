@@ -31,6 +31,34 @@ kubectl() {
 }
 `
 
+func TestDocumentedRestartOrderEndsWithTheActiveController(t *testing.T) {
+	t.Parallel()
+	requirePrograms(t, "sh", "jq")
+	script := `coordsvc() { echo "$RESPONSE"; return "$CODE"; }` + "\n" + blockWith(t, "../docs/rolling-restart.md", "activeController") + "echo $order"
+	// The list has an address without a node id, and a broker with two addresses.
+	const brokers = `"brokers": [{"nodeId": -1}, {"nodeId": 0}, {"nodeId": 10}, {"nodeId": 2}, {"nodeId": 2}]`
+	run := func(field, code string) (string, error) {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", script)
+		cmd.Env = append(os.Environ(), "RESPONSE={"+field+brokers+"}", "CODE="+code)
+		out, err := cmd.Output()
+		return string(out), err
+	}
+
+	for field, want := range map[string]string{
+		`"activeController": 0,`: "2 10 0\n",
+		`"activeController": 2,`: "0 10 2\n",
+		`"activeController": 7,`: "0 2 10\n", // a dedicated controller
+		"":                       "0 2 10\n",
+	} {
+		order, err := run(field, "0")
+		require.NoError(t, err, field)
+		require.Equal(t, want, order, field)
+	}
+
+	_, err := run("", "1")
+	require.Error(t, err, "the list may be incomplete, so the script must stop")
+}
+
 // A script from docs/rolling-restart.md must fail if coordsvc's check fails, if the lock is taken, or if any restart
 // fails, even the last one. In every case, the script must leave the lock as it found it.
 func TestDocumentedRestartScriptsStopAtTheFirstFailure(t *testing.T) {
