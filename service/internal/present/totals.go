@@ -36,10 +36,14 @@ func brokerTotals(node int32, view *inspect.View, survey *inspect.Survey) *coord
 		keys[topic.KeyType] = ifKnown(total)
 	}
 	groups := keys[kafkawire.KeyTypeGroup]
-	return &coordsvcv1.BrokerTotals{
-		NodeId: node, Partitions: ifKnown(led), PartitionsNotPreferred: notPreferred,
+	m := &coordsvcv1.BrokerTotals{
+		NodeId: node, Partitions: ifKnown(led),
 		Groups: groups, ActiveGroups: activeAmong(groups, node, survey), TransactionalIds: keys[kafkawire.KeyTypeTransaction],
 	}
+	if notPreferred > 0 {
+		m.PartitionsNotPreferred = &notPreferred
+	}
+	return m
 }
 
 // activeAmong returns how many of a broker's groups have members, or nil if that is not known.
