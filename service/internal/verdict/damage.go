@@ -194,12 +194,12 @@ func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }
 
-// coordinatorWords holds three phrases for each internal topic. The first names the topic's users. The second says what
-// happens to them if their partition has no leader. The third says what happens to them if their partition rejects writes.
-var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, withoutWrites string }{
-	kafkawire.KeyTypeGroup:       {"groups", "they can't join or commit", "can't commit"},
-	kafkawire.KeyTypeTransaction: {"transactional ids", "their transactions can't begin or end", "can't commit"},
-	kafkawire.KeyTypeShare:       {"share partitions", "their consumers are stalled", "can't store acknowledgments"},
+// coordinatorWords holds two phrases for each internal topic. The first says what happens to the topic's keys if their
+// partition has no leader. The second says what happens to them if their partition rejects writes.
+var coordinatorWords = map[kafkawire.KeyType]struct{ withoutLeader, withoutWrites string }{
+	kafkawire.KeyTypeGroup:       {"they can't join or commit", "can't commit"},
+	kafkawire.KeyTypeTransaction: {"their transactions can't begin or end", "can't commit"},
+	kafkawire.KeyTypeShare:       {"their consumers are stalled", "can't store acknowledgments"},
 }
 
 // coordinatorClauses describes how the failing partitions of an internal topic affect clients, for example that groups
@@ -208,7 +208,7 @@ var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, witho
 func (f *failures) coordinatorClauses(topic *inspect.Topic, beforeVerb string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {
-		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, beforeVerb)
+		return fmt.Sprintf("the %s in %d of %s of %s%s", inspect.Plural(topic.KeyType), count, english.Count(len(topic.Partitions), "partition"), topic.Name, beforeVerb)
 	}
 
 	if count := f.leaderless.partitions + f.onlyReplica.partitions; count > 0 {

@@ -79,17 +79,15 @@ func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
 // partitions".
 func (list Partitions) String() string {
 	var keys []string
-	add := func(t kafkawire.KeyType, noun string) {
+	for _, t := range inspect.AllKeyTypes {
 		switch n := int(list.Keys(t)); {
 		case n == 0:
 		case slices.Contains(list.NotCounted(), t):
-			keys = append(keys, "at least "+english.Count(n, noun))
+			keys = append(keys, "at least "+english.Count(n, partitions.KeyNoun(t)))
 		default:
-			keys = append(keys, english.Count(n, noun))
+			keys = append(keys, english.Count(n, partitions.KeyNoun(t)))
 		}
 	}
-	add(kafkawire.KeyTypeGroup, "group")
-	add(kafkawire.KeyTypeTransaction, "transactional id")
 	if keys == nil {
 		return "the clients of " + english.Count(len(list), "coordinator partition")
 	}
