@@ -48,7 +48,7 @@ type Description struct {
 	// PrepareCommit, PrepareAbort or PrepareEpochFence.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
-	// topic does not work.
+	// topic does not work. It has either the Partition that doesn't work, or the Finding TopicCannotBeCreated.
 	ShareState *Explanation
 
 	// The field consumed lists the topics that are assigned to the group's members. It is nil if the group has more topics
