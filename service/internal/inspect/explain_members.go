@@ -34,11 +34,13 @@ type SomeMembers struct {
 // A detail value controls what goes into a [Description]: how many members and topics to list, and which topic names the
 // caller may see.
 type detail struct {
-	full        bool // the call has at most MaxDetailed keys
-	maySeeTopic func(string) bool
+	full        bool              // the call has at most MaxDetailed keys
+	maySeeTopic func(string) bool // nil allows all names
 }
 
-func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
+func (d detail) maySee(topic string) bool {
+	return d.maySeeTopic == nil || IsInternal(topic) || d.maySeeTopic(topic)
+}
 
 // limit returns how many members or topics a description may name: the given number, or just 1 if the call has more than
 // MaxDetailed keys.
@@ -144,9 +146,9 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
 	// The group's regular expression can reveal any topic name, so show it only to a caller who may see all topics.
-	// maySeeTopic("") tests for that: permissions are name prefixes, and only the empty prefix, which allows every topic,
+	// maySee("") tests for that: permissions are name prefixes, and only the empty prefix, which allows every topic,
 	// matches the name "".
-	if how.maySeeTopic("") {
+	if how.maySee("") {
 		d.Pattern = clientText(a.Pattern)
 	}
 	if how.full && !a.MoreTopics {

@@ -49,7 +49,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		for k, n := range absent {
 			asked[k] = &Explanation{Key: q.Keys[n], Topic: other}
 		}
-		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
+		return asked, describe(ctx, lease, other.KeyType, asked, detail{})
 	}
 
 	// Ask every working broker about the keys, instead of locating their coordinator. A FindCoordinator request could create
@@ -65,5 +65,3 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 	}
 }
-
-func anyName(string) bool { return true }
