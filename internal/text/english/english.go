@@ -64,6 +64,14 @@ func list[T any](items []T, beforeLast string) string {
 // Brokers returns "broker 2", or "brokers 1, 2 and 3".
 func Brokers(nodes []int32) string { return Form(len(nodes), "broker ", "brokers ") + And(nodes) }
 
+// AnyBroker returns "broker 2", or "one of brokers 2 and 3".
+func AnyBroker(nodes []int32) string {
+	if len(nodes) > 1 {
+		return "one of " + Brokers(nodes)
+	}
+	return Brokers(nodes)
+}
+
 // Nodes names the nodes by their role, as in "brokers 1 and 2" or "broker 1 and controller 9". controllers must be a
 // subset of nodes.
 func Nodes(nodes, controllers []int32) string {

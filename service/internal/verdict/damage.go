@@ -158,7 +158,7 @@ func (s *Stop) damageClauses() (list []string) {
 		list = append(list, d.coordinators[topic.KeyType].coordinatorClauses(topic, when)...)
 	}
 
-	host := d.onlyHost()
+	host := english.AnyBroker(distinct(d.onlyReplica.awaited))
 	add(&d.onlyReplica, "has no leader, because its only replica is on "+host, "have no leader, because each has its only replica on "+host)
 	add(&d.leaderless, "has no leader, so clients can't read or write it", "have no leader, so clients can't read or write them")
 	add(&d.noListener, "has no leader on this listener", "have no leader on this listener")
@@ -188,12 +188,6 @@ func (s *Stop) damageClauses() (list []string) {
 	return list
 }
 
-// onlyHost names the brokers that hold the only replica of an offline partition, in words such as "broker 2" or "one of
-// brokers 2 and 3".
-func (f *failures) onlyHost() string {
-	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
-}
-
 // coordinatorWords holds two phrases for each internal topic. The first says what happens to the topic's keys if their
 // partition has no leader. The second says what happens to them if their partition rejects writes.
 var coordinatorWords = map[kafkawire.KeyType]struct{ withoutLeader, withoutWrites string }{
@@ -214,7 +208,7 @@ func (f *failures) coordinatorClauses(topic *inspect.Topic, beforeVerb string) (
 	if count := f.leaderless.partitions + f.onlyReplica.partitions; count > 0 {
 		clause := subject(count) + "have no coordinator, so " + words.withoutLeader
 		if f.leaderless.partitions == 0 {
-			clause += english.Form(count, ". That partition", ". Each of these partitions") + " has its only replica on " + f.onlyHost()
+			clause += english.Form(count, ". That partition", ". Each of these partitions") + " has its only replica on " + english.AnyBroker(distinct(f.onlyReplica.awaited))
 		}
 		list = append(list, clause)
 	}
