@@ -40,11 +40,6 @@ func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
 	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
 }
 
-// hasLeaderless reports whether any partition in the list has no leader.
-func (list Partitions) hasLeaderless() bool {
-	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
-}
-
 // Keys returns the total number of keys of one type in the partitions.
 func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	for _, p := range list {

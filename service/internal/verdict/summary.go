@@ -255,7 +255,7 @@ func (r *Report) nextStep(lead Reason) suggest.Advice {
 // hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to
 // an internal topic or a user topic.
 func (r *Report) hasLeaderless() bool {
-	return r.damage.hasLeaderless() || r.failing.hasLeaderless()
+	return r.damage.hasLeaderless() || slices.ContainsFunc(r.failing, Partition.reallyLeaderless)
 }
 
 // sentence turns a clause into a sentence. It doesn't capitalize the name of a config or a setting.
