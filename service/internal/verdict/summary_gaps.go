@@ -32,9 +32,3 @@ func (r *Report) isShownAsDenial(reason Reason) bool {
 func gapsOfKind(kind inspect.GapKind) func(inspect.Gap) bool {
 	return func(gap inspect.Gap) bool { return gap.Kind == kind }
 }
-
-func gapsOfTopics(kind inspect.GapKind, topics []string) func(inspect.Gap) bool {
-	return func(gap inspect.Gap) bool {
-		return gap.Kind == kind && gap.Topic != nil && slices.Contains(topics, gap.Topic.Name)
-	}
-}
