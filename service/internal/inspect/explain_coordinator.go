@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -127,10 +128,9 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 		return err // OnlyPinged stays set, because this check failed
 	}
 
-	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
 	for _, e := range all {
-		if response := topic.Responses.Of(e.Partition.Index); findings[response] != "" {
-			e.Finding, e.response = findings[response], response
+		if response := topic.Responses.Of(e.Partition.Index); responseFindings[response] != "" {
+			e.Finding, e.response = responseFindings[response], response
 			e.OnlyPinged = false
 		}
 	}
@@ -203,18 +203,15 @@ func keysOfAll(all []*Explanation) []string {
 	return keys
 }
 
+// responseFindings holds the finding for each response that shows whether a coordinator serves a partition.
+var responseFindings = map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
+
 // findingOf returns the finding for the code that a coordinator returns for a key.
 func findingOf(code kafkawire.ErrorCode) Finding {
-	switch {
-	case denied(code):
+	if denied(code) {
 		return NotAllowed
-	case code == kafkawire.ErrNone:
-		return Serving
-	case code == kafkawire.ErrCoordinatorLoadInProgress:
-		return Loading
-	default:
-		return NotServing
 	}
+	return cmp.Or(responseFindings[responseOf(code)], NotServing)
 }
 
 // ping checks that a coordinator responds. If so, it marks the keys as Serving, and sets OnlyPinged to show that nothing
