@@ -13,9 +13,6 @@ type ACL struct{ Operation, ResourceType, ResourceName string }
 
 var describeCluster = ACL{Operation: "DESCRIBE", ResourceType: "CLUSTER"}
 
-// describeAll returns the ACL that lets coordsvc see all keys of a type.
-func describeAll(t kafkawire.KeyType) ACL { return KeyACL(t, "*") }
-
 // KeyACL returns the ACL that allows the lookup of a key.
 func KeyACL(t kafkawire.KeyType, key string) ACL {
 	switch t {

@@ -175,7 +175,7 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return onlyForBrokers
 	case errors.As(err, new(codeError)):
-		return missing(describeAll(s.keyType))
+		return missing(KeyACL(s.keyType, "*"))
 	case isFinal(err):
 		return Cause{Text: reason(err)}
 	default:

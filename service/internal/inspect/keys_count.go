@@ -165,7 +165,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	}
 
 	if slices.ContainsFunc(all, func(k Keys) bool { return k.probeDenied }) {
-		gaps = append(gaps, t.servingGap(missing(describeAll(t.KeyType))))
+		gaps = append(gaps, t.servingGap(missing(KeyACL(t.KeyType, "*"))))
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
 		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))
@@ -242,7 +242,7 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return nil
 	}
 
-	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
+	return []Gap{topic.keysGap("that ACLs may hide", missing(KeyACL(topic.KeyType, "*")))}
 }
 
 // hiddenGroups returns a [Gap] that says that some groups may be hidden from coordsvc. Use it when coordsvc can't confirm
