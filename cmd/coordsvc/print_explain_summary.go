@@ -29,8 +29,9 @@ var findingsByUrgency = []string{
 	"COMMITS_FAIL", "NOT_SERVING", "UNREACHABLE", "TOPIC_CANNOT_BE_CREATED", "NO_LEADER", "PARTITIONS_CHANGED",
 }
 
-// A problemKind is what the keys with the same problem have in common.
-type problemKind struct{ finding, cause, advice string }
+// A problemKind is what the keys with the same problem have in common. It leaves out the cause, which often names the
+// coordinator, so that an outage of many brokers is still one problem.
+type problemKind struct{ finding, advice string }
 
 // A sharedProblem is a problem and the keys that have it. Its example is the explanation of the first key.
 type sharedProblem struct {
@@ -57,7 +58,7 @@ func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProb
 			continue
 		}
 
-		kind := problemKind{e.GetFinding(), e.GetCause(), e.GetAdvice()}
+		kind := problemKind{e.GetFinding(), e.GetAdvice()}
 		if kind.finding == "NOT_ALLOWED" { // its advice names the key
 			kind.advice = ""
 		}
@@ -94,7 +95,7 @@ func printExplanationSummary(w io.Writer, t coordsvcv1.KeyType, results []*coord
 	for i, p := range problems {
 		const maxNames = 3
 		printf(w, "\n%s (%s): %s\n", english.Count(len(p.keys), keyNouns[t]), p.finding, english.Some(p.keys, maxNames, len(p.keys)))
-		printf(w, "%s\n", p.example.GetMessage())
+		printf(w, "%s%s\n", english.Form(len(p.keys), "", "For example: "), p.example.GetMessage())
 
 		nextHasSameAdvice := i+1 < len(problems) && problems[i+1].example.GetAdvice() == p.example.GetAdvice()
 		if !nextHasSameAdvice {

@@ -57,3 +57,15 @@ func TestSummaryOfExplanationsDoesNotCallAnUncheckedKeyHealthy(t *testing.T) {
 	require.Contains(t, out.String(), "1 of 2 groups has a working coordinator, but coordsvc could not check the state of 1 group.\n")
 	require.Contains(t, out.String(), "\n1 group (LOADING): \"b\\n\"\nIt is loading.\nWait.\n")
 }
+
+func TestSummaryOfExplanationsNamesAProblemOfManyBrokersOnce(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		names := democluster.Names(200)
+		s := n.startLayout(t, democluster.Layout{Brokers: 30, Groups: names, OldPartitions: 25})
+		got := s.run(t, append([]string{"explain"}, names...)...)
+		require.Equal(t, 1, strings.Count(got.out, "(PARTITIONS_CHANGED)"), got.out)
+		require.Contains(t, got.out, "\nFor example: Broker ")
+	})
+}
