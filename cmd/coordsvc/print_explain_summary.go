@@ -22,10 +22,13 @@ func isAffected(e *coordsvcv1.Explanation) bool {
 	return e.GetFinding() != "SERVING" || e.GetAdvice() != ""
 }
 
+// notFound replaces the finding SERVING in the summary if the keys don't exist.
+const notFound = "not found"
+
 // findingsByUrgency lists the values of Explanation.finding, with the worst last. PARTITIONS_CHANGED is the worst, because
 // the restart that other advice may lead to would lose offsets.
 var findingsByUrgency = []string{
-	"SERVING", "NOT_CHECKED", "NOT_ALLOWED", "TOPIC_MISSING", "BROKER_STARTING", "LOADING", "INVALID_ANSWER", "LISTENER_MISSING",
+	notFound, "SERVING", "NOT_CHECKED", "NOT_ALLOWED", "TOPIC_MISSING", "BROKER_STARTING", "LOADING", "INVALID_ANSWER", "LISTENER_MISSING",
 	"COMMITS_FAIL", "NOT_SERVING", "UNREACHABLE", "TOPIC_CANNOT_BE_CREATED", "NO_LEADER", "PARTITIONS_CHANGED",
 }
 
@@ -33,7 +36,7 @@ var findingsByUrgency = []string{
 // coordinator, so that an outage of many brokers is still one problem.
 type problemKind struct{ finding, advice string }
 
-// A sharedProblem is a problem and the keys that have it. Its example is the explanation of the first key.
+// A sharedProblem is a problem and the keys that have it. Its example explains the first key, but prefers one that exists.
 type sharedProblem struct {
 	problemKind
 
@@ -41,13 +44,11 @@ type sharedProblem struct {
 	keys    []string
 }
 
-func (p *sharedProblem) urgency() int {
-	isAbsent := p.example.GetDescription() != nil && !p.example.GetDescription().GetExists()
-	if p.finding == "SERVING" && isAbsent { // no client is stuck
-		return -1
-	}
-	return slices.Index(findingsByUrgency, p.finding)
+func isAbsent(e *coordsvcv1.Explanation) bool {
+	return e.GetDescription() != nil && !e.GetDescription().GetExists()
 }
+
+func (p *sharedProblem) urgency() int { return slices.Index(findingsByUrgency, p.finding) }
 
 // sharedProblems returns each distinct problem once, with the worst last. Problems with the same advice are neighbors.
 func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProblem) {
@@ -62,9 +63,15 @@ func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProb
 		if kind.finding == "NOT_ALLOWED" { // its advice names the key
 			kind.advice = ""
 		}
+		if kind.finding == "SERVING" && isAbsent(e) {
+			kind.finding = notFound
+		}
 		if known[kind] == nil {
 			known[kind] = &sharedProblem{problemKind: kind, example: e}
 			list = append(list, known[kind])
+		}
+		if isAbsent(known[kind].example) && !isAbsent(e) {
+			known[kind].example = e
 		}
 		known[kind].keys = append(known[kind].keys, displayKey(result.GetKey()))
 	}

@@ -21,7 +21,7 @@ func TestExplainOfManyKeysPrintsEachProblemOnceWithTheWorstLast(t *testing.T) {
 		got := s.run(t, args...)
 		require.Equal(t, exitFailed, got.code)
 		require.Less(t, strings.Count(got.out, "\n"), 40, got.out)
-		require.Regexp(t, `(?s)groups have a working coordinator.*To list all affected keys.*\(SERVING\): unknown-1.*\(NOT_ALLOWED\).*\(COMMITS_FAIL\).*\(NO_LEADER\)`, got.out)
+		require.Regexp(t, `(?s)groups have a working coordinator.*To list all affected keys.*\(not found\): unknown-1.*\(NOT_ALLOWED\).*\(COMMITS_FAIL\).*\(NO_LEADER\)`, got.out)
 		require.Regexp(t, `\nStart broker 2\.\nIf broker 2 is permanently lost.*\n$`, got.out)
 
 		var resp coordsvcv1.FindCoordinatorsResponse
@@ -68,4 +68,14 @@ func TestSummaryOfExplanationsNamesAProblemOfManyBrokersOnce(t *testing.T) {
 		require.Equal(t, 1, strings.Count(got.out, "(PARTITIONS_CHANGED)"), got.out)
 		require.Contains(t, got.out, "\nFor example: Broker ")
 	})
+}
+
+func TestSummaryOfExplanationsTakesAKeyThatExistsAsItsExample(t *testing.T) {
+	results := []*coordsvcv1.CoordinatorResult{
+		{Key: "a", Explanation: &coordsvcv1.Explanation{Finding: "COMMITS_FAIL", Message: "It does not exist.", Description: &coordsvcv1.KeyDescription{}}},
+		{Key: "b", Explanation: &coordsvcv1.Explanation{Finding: "COMMITS_FAIL", Message: "Commits are failing."}},
+	}
+	var out strings.Builder
+	printExplanationSummary(&out, coordsvcv1.KeyType_GROUP, results)
+	require.Contains(t, out.String(), "\n2 groups (COMMITS_FAIL): a and b\nFor example: Commits are failing.\n")
 }
