@@ -8,12 +8,16 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // This file prints the explanations of many keys so that they fit on a screen.
 
 // maxExplainedInFull is the number of keys up to which explain prints everything about each key.
 const maxExplainedInFull = 20
+
+// maxKeyInSummary is the length in bytes at which the summary cuts off a key.
+const maxKeyInSummary = 120
 
 // affectedKeysFilter selects the keys for which isAffected is true.
 const affectedKeysFilter = `-o json | jq -r '.results[] | select(.explanation | .finding != "SERVING" or .advice != "") | .key'`
@@ -73,7 +77,7 @@ func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProb
 		if isAbsent(known[kind].example) && !isAbsent(e) {
 			known[kind].example = e
 		}
-		known[kind].keys = append(known[kind].keys, displayKey(result.GetKey()))
+		known[kind].keys = append(known[kind].keys, displayKey(keytext.Shorten(result.GetKey(), maxKeyInSummary)))
 	}
 
 	slices.SortStableFunc(list, func(a, b *sharedProblem) int {

@@ -79,3 +79,10 @@ func TestSummaryOfExplanationsTakesAKeyThatExistsAsItsExample(t *testing.T) {
 	printExplanationSummary(&out, coordsvcv1.KeyType_GROUP, results)
 	require.Contains(t, out.String(), "\n2 groups (COMMITS_FAIL): a and b\nFor example: Commits are failing.\n")
 }
+
+func TestSummaryOfExplanationsShortensALongKey(t *testing.T) {
+	results := []*coordsvcv1.CoordinatorResult{{Key: strings.Repeat("x", 30000), Explanation: &coordsvcv1.Explanation{Finding: "LOADING"}}}
+	var out strings.Builder
+	printExplanationSummary(&out, coordsvcv1.KeyType_GROUP, results)
+	require.Less(t, out.Len(), 500)
+}
