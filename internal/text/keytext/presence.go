@@ -39,8 +39,10 @@ func hasListSyntax(key string) bool {
 const (
 	// delimiters are the characters that end a word: whitespace, commas and the like, and brackets.
 	delimiters = `\s\pZ,;|，、；()\[\]{}`
-	// bracketPair matches brackets that are part of a word, as in orders[1] or {tenant}.
-	bracketPair = `[(\[{][^` + delimiters + doubleQuotes + singleQuotes + `]*[)\]}]`
+	plainChar  = `[^` + delimiters + doubleQuotes + singleQuotes + `]`
+	innerPair  = `[(\[{]` + plainChar + `*[)\]}]`
+	// bracketPair matches brackets that are part of a word, as in orders[1], {tenant} or {{group}}.
+	bracketPair = innerPair + `|[({](?:` + plainChar + `|` + innerPair + `)*[)}]`
 	quotedText  = `[` + doubleQuotes + `][^` + doubleQuotes + `]*[` + doubleQuotes + `]|[` + singleQuotes + `][^` + singleQuotes + `]*[` + singleQuotes + `]`
 )
 

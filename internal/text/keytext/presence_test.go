@@ -64,7 +64,7 @@ func TestWordsKeepWhatIsInQuotesTogether(t *testing.T) {
 }
 
 func TestWordsLeaveAKeyWithPunctuationWhole(t *testing.T) {
-	for _, key := range []string{"app-1", "-x", "x-", "a[0]", "[eu]orders[1]", "orders(eu)", "{tenant}", "${GROUP}", "g:topicId:0", "a#1", "a=b", "o'brien", "_"} {
+	for _, key := range []string{"app-1", "-x", "x-", "a[0]", "[eu]orders[1]", "orders(eu)", "{tenant}", "${GROUP}", "{{group}}", "${A:-${B}}", "a(b(c))", "g:topicId:0", "a#1", "a=b", "o'brien", "_"} {
 		require.Equal(t, []string{key}, Words(key))
 		require.Equal(t, []string{key, key}, Words("["+key+", "+key+"]"))
 		_, warns := WarningAt([]string{key}, 0, false)
