@@ -17,7 +17,7 @@ func WarningAt(lines []string, i int, exists bool) (warning Warning, ok bool) {
 
 	if exists {
 		kinds = slices.DeleteFunc(slices.Clone(kinds), func(odd oddity) bool { return odd.advice == ListAdvice })
-	} else {
+	} else if len(lines) > 1 || Words(lines[i]) != nil { // a label or a bullet without other lines is no list
 		list := slices.IndexFunc(kinds, func(odd oddity) bool { return odd.problem == ListProblem })
 		kinds = slices.Insert(slices.Clone(kinds), list, oddity{hasListSyntax, ListProblem, ListAdvice})
 	}

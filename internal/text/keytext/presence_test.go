@@ -71,3 +71,12 @@ func TestWordsLeaveAKeyWithPunctuationWhole(t *testing.T) {
 		require.False(t, warns, key)
 	}
 }
+
+func TestLabelOrBulletIsPartOfAListOnlyAmongOtherLines(t *testing.T) {
+	for _, key := range []string{"orders:", "*"} {
+		_, warns := WarningAt([]string{key}, 0, false)
+		require.False(t, warns, key)
+		warning, _ := WarningAt([]string{key, "- payments"}, 0, false)
+		require.Equal(t, ListProblem, warning.Problem, key)
+	}
+}
