@@ -41,7 +41,7 @@ func writePages() error {
 // pages renders the results into the full text of each document, keyed by file path.
 func (r *results) pages() (map[string]string, error) {
 	templates, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{
-		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus, "bySize": r.bySize,
+		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus, "bySize": r.bySize, "storm": stormPeaks,
 	}).ParseGlob("pages/*.tmpl")
 	if err != nil {
 		return nil, err

@@ -45,3 +45,16 @@ func TestBenchmarkResultsAreRoundedToTwoSignificantDigits(t *testing.T) {
 		require.Equal(t, want, rounded(x))
 	}
 }
+
+func TestPeaksOfAStormComeFromAllRunsOfItsRow(t *testing.T) {
+	const output = `goos: linux
+BenchmarkStorm/gRPC/healthy/32/512MiB-2   1  10614101204 ns/op  78501 answered  201.0 peak-MiB
+BenchmarkStorm/gRPC/healthy/320/512MiB-2  1  14206744369 ns/op  19959 answered  252.0 peak-MiB
+BenchmarkStorm/gRPC/healthy/32/512MiB-2   1  10614101204 ns/op  78501 answered  190.0 peak-MiB
+`
+	peaks, err := peaksOf(output, "/gRPC/healthy/32/512MiB")
+	require.NoError(t, err)
+	require.Equal(t, series{201, 190}, peaks)
+	_, err = peaksOf(output, "/HTTP2/healthy/32/512MiB")
+	require.ErrorContains(t, err, "has no row")
+}
