@@ -52,7 +52,7 @@ func (a ACL) Permission(iam bool) string {
 
 // missing returns the Cause for a check that coordsvc could not make because it lacks the given ACL.
 func missing(acl ACL) Cause {
-	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
+	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl, textForIAM: "grant coordsvc " + acl.Permission(true)}
 }
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
@@ -87,8 +87,8 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 // For returns the cause in the wording that fits the cluster's access control. If iam is true (Amazon MSK with IAM), the
 // text names the missing IAM action instead of the missing ACL. If iam is false, c is returned unchanged.
 func (c Cause) For(iam bool) Cause {
-	if iam && c.MissingACL != (ACL{}) {
-		c.Text = strings.Replace(c.Text, c.MissingACL.Permission(false), c.MissingACL.Permission(true), 1)
+	if iam && c.textForIAM != "" {
+		c.Text = c.textForIAM
 	}
 	return c
 }

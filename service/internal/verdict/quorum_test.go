@@ -122,7 +122,7 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice.Text, "Check broker 3")
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
-	require.Equal(t, Summary{
+	require.EqualExportedValues(t, Summary{
 		Headline: "Do not stop controller 9 yet, because broker 2 may run on this host under another name.",
 		Cause:    "broker 2 may run on this host under another name",
 		Effects:  []string{`It is not safe to stop broker 2, because 1 partition of topic "a" would go offline.`},

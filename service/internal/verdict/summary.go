@@ -20,6 +20,8 @@ type Summary struct {
 	// IfLost and Repair say what to do as a last resort. IfLost is the condition, such as "If broker 3 is permanently
 	// lost", and Repair is the advice. Both are empty unless the verdict depends on a broker that has stopped.
 	IfLost, Repair string
+
+	lastStep string // the step that Action ends with
 }
 
 // maxHeadline keeps a headline readable at a glance. If the cause would make the headline longer than this many bytes, the
@@ -80,10 +82,12 @@ func (r *Report) Summary() Summary {
 	}
 	s.addNotChecked(r.NotChecked)
 
-	s.Action = r.nextStep(lead)
+	steps := r.nextSteps(lead)
 	if lead.urgency() > urgencyOfStart {
-		s.Action = suggest.Join(r.outageAdvice, s.Action)
+		steps = append([]suggest.Advice{r.outageAdvice}, steps...)
 	}
+	s.Action = suggest.Join(steps...)
+	s.lastStep = steps[len(steps)-1].Text
 
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
 		loss := partitions.Loss{Brokers: stopped, Leaderless: r.hasLeaderless()}
@@ -230,26 +234,26 @@ func (r Reason) urgency() int {
 	}
 }
 
-// nextStep returns the part of the summary that tells the operator what to do next. The advice is normally about the
+// nextSteps returns the part of the summary that tells the operator what to do next. The advice is normally about the
 // argument `lead`, which is the problem in the summary's headline.
-func (r *Report) nextStep(lead Reason) suggest.Advice {
+func (r *Report) nextSteps(lead Reason) []suggest.Advice {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
 	case r.ignorable != nil && slices.Equal(r.ignorable, lead.toStart):
-		return suggest.Join(lead.action, r.goOnWithout(english.Form(len(r.ignorable), "it", "them")))
+		return []suggest.Advice{lead.action, r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))}
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
-		return lead.action
+		return []suggest.Advice{lead.action}
 	case r.lastsOnlyUnchecked(), lead.suspects != nil:
-		return suggest.Join(lead.action, lasting[0].action)
+		return []suggest.Advice{lead.action, lasting[0].action}
 	// Waiting will solve the main problem, but not all the others. Give advice about the first problem that needs the
 	// operator's action.
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}
 	if lead.choice.exception != nil {
-		lead.action = suggest.Join(lead.stepsAmong(lasting)...)
+		return lead.stepsAmong(lasting)
 	}
-	return lead.action
+	return []suggest.Advice{lead.action}
 }
 
 // hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
@@ -12,7 +11,7 @@ import (
 // action, and marks the gaps that the Reason covers.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
-		if reason.covers == nil || !strings.HasSuffix(r.Summary().Action.Text, reason.action.Text) {
+		if reason.covers == nil || reason.action.Text != r.Summary().lastStep {
 			continue
 		}
 

@@ -86,7 +86,7 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count.", "Broker 2 holds 3 replicas."},
 		}},
 	} {
-		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })
+		t.Run(name, func(t *testing.T) { require.EqualExportedValues(t, c.want, c.got.Summary()) })
 	}
 }
 
