@@ -9,10 +9,12 @@
 //
 //	go -C bench test . -run Pages -update
 //
-// A contender is coordsvc or an alternative to it. The order of the contenders changes between rounds. Each server runs in
-// its own process, and each caller waits for a response before its next call. coordsvc has its default settings, so it logs
-// each call, although the alternatives don't. One extra contender, named "log.level warn", logs no calls either. The
-// brokers have the JVM settings of Kafka's start script, and are warmed up first.
+// A contender is coordsvc or an alternative to it. The order of the contenders changes between rounds, and a lone caller
+// switches between them every 20 calls, in random order. Each server runs in its own process, and each caller waits for a
+// response before its next call.
+//
+// coordsvc has its default settings, so it logs each call, although the alternatives don't. One extra contender, named
+// "log.level warn", logs no calls either. The brokers have the JVM settings of Kafka's start script, and are warmed up first.
 //
 // bench is a separate module so that coordsvc doesn't inherit its dependencies. It runs only on Linux, because it reads
 // the CPU time of other processes.
