@@ -66,3 +66,10 @@ func TestLongerTimeoutIsSuggestedOnlyIfListingGroupsTimedOut(t *testing.T) {
 	require.NotContains(t, gaps[0].Cause.Text, "timeout")
 	require.Contains(t, gaps[1].Cause.Text, "try again with a longer timeout")
 }
+
+func TestEmptyListOfABrokerThatMayBeStartingNamesTheMissingIAMAction(t *testing.T) {
+	var keys Keys
+	keys.checkServing(new(Topic), missing(KeyACL(kafkawire.KeyTypeGroup, "*")), false)
+	require.Regexp(t, `^the list is empty, .*; grant coordsvc DESCRIBE on GROUP \*$`, keys.Incomplete.For(false).Text)
+	require.Regexp(t, `^the list is empty, .*; grant coordsvc kafka-cluster:DescribeGroup`, keys.Incomplete.For(true).Text)
+}
