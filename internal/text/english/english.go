@@ -86,10 +86,12 @@ func Nodes(nodes, controllers []int32) string {
 	return And(parts)
 }
 
-// Capitalized returns text with an upper-case first letter, unless it begins with the name of this program.
+// Capitalized returns text with an upper-case first letter, unless it begins with the name of this program, of a setting or
+// of a config.
 func Capitalized(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
-	if !unicode.IsLower(first) || strings.HasPrefix(text, "coordsvc") {
+	beginsWith := func(name string) bool { return strings.HasPrefix(text, name) }
+	if !unicode.IsLower(first) || slices.ContainsFunc([]string{"coordsvc", "kafka.", "clusters.", "min."}, beginsWith) {
 		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]

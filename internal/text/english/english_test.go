@@ -14,6 +14,7 @@ func TestNumbersPluralsAndListsAreFormattedInEnglish(t *testing.T) {
 		"a, b and 1,000 more": Some([]string{"a", "b", "c"}, 2, 1002), "a and b": Some([]string{"a", "b"}, 2, 2),
 		"broker 1 and controllers 8 and 9": Nodes([]int32{1, 8, 9}, []int32{8, 9}), "controller 9": Nodes([]int32{9}, []int32{9}),
 		"": Capitalized(""), "Über": Capitalized("über"), "__topic": Capitalized("__topic"),
+		"kafka.brokers is empty": Capitalized("kafka.brokers is empty"), "Kafka lists it": Capitalized("kafka lists it"),
 	} {
 		require.Equal(t, want, got)
 	}

@@ -262,10 +262,5 @@ func (r *Report) hasLeaderless() bool {
 	return r.damage.hasLeaderless() || slices.ContainsFunc(r.failing, Partition.reallyLeaderless)
 }
 
-// sentence turns a clause into a sentence. It doesn't capitalize the name of a config or a setting.
-func sentence(clause string) string {
-	if strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") || strings.HasPrefix(clause, "clusters.") {
-		return clause + "."
-	}
-	return english.Capitalized(clause) + "."
-}
+// sentence turns a clause into a sentence.
+func sentence(clause string) string { return english.Capitalized(clause) + "." }
