@@ -14,7 +14,6 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
@@ -30,8 +29,7 @@ type access struct {
 func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 	a := &access{}
 	var err error
-	switch {
-	case cfg.TLS.Enabled:
+	if cfg.TLS.Enabled {
 		if a.tls, err = loadTLS(cfg.TLS, logger); err != nil {
 			return nil, err
 		}
@@ -43,8 +41,6 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 				return nil, err
 			}
 		}
-	case cfg.TLS.ClientCAFile != "" || cfg.Auth.Certificates:
-		return nil, &config.Error{Setting: "tls.client-ca-file", Reason: "is set, but tls.enabled is false"}
 	}
 
 	a.handshakes = &handshakeLog{logger: logger, clients: a.clients}

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/pemfile"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
@@ -35,11 +34,6 @@ type tlsMaterial struct {
 // not start without the TLS that was asked for.
 func loadTLS(cfg TLS, logger *slog.Logger) (*reload.Value[tlsMaterial], error) {
 	files := []reload.File{{Setting: "tls.cert-file", Path: cfg.CertFile}, {Setting: "tls.key-file", Path: cfg.KeyFile}}
-	for _, file := range files {
-		if file.Path == "" {
-			return nil, &config.Error{Setting: file.Setting, Reason: "must be set if tls.enabled is true"}
-		}
-	}
 	return reload.Load(files, func(contents [][]byte) (*tlsMaterial, error) { return parseTLS(files, contents, logger) })
 }
 

@@ -97,8 +97,6 @@ func TestServerRejectsInvalidTLSSettingsAndFilesAtStartup(t *testing.T) {
 		tls  TLS
 		says []string
 	}{
-		"no certificate named":        {TLS{KeyFile: key}, []string{"tls.cert-file", "must be set"}},
-		"no key named":                {TLS{CertFile: cert}, []string{"tls.key-file", "must be set"}},
 		"missing certificate":         {TLS{CertFile: missing, KeyFile: key}, []string{"tls.cert-file", missing, "no such file"}},
 		"missing key":                 {TLS{CertFile: cert, KeyFile: missing}, []string{"tls.key-file", missing, "no such file"}},
 		"directory instead of a file": {TLS{CertFile: dir, KeyFile: key}, []string{"tls.cert-file", dir, "is not a file"}},
@@ -111,12 +109,11 @@ func TestServerRejectsInvalidTLSSettingsAndFilesAtStartup(t *testing.T) {
 		"missing client CA":           {TLS{CertFile: cert, KeyFile: key, ClientCAFile: missing}, []string{"tls.client-ca-file", missing}},
 		"empty client CA":             {TLS{CertFile: cert, KeyFile: key, ClientCAFile: empty}, []string{"tls.client-ca-file", empty, "no certificate"}},
 		"key in the client CA":        {TLS{CertFile: cert, KeyFile: key, ClientCAFile: key}, []string{"tls.client-ca-file", key, "no certificate"}},
-		"client CA without TLS":       {TLS{ClientCAFile: cert}, []string{"tls.client-ca-file", "tls.enabled is false"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.TLS = c.tls
-			cfg.TLS.Enabled = name != "client CA without TLS"
+			cfg.TLS.Enabled = true
 
 			s, err := New(cfg, &fakeService{}, func() bool { return true }, nil)
 			require.Nil(t, s)

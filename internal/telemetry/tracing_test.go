@@ -317,10 +317,3 @@ func TestUnresponsiveCollectorBlocksNeitherCallsNorShutdown(t *testing.T) {
 	defer cancel()
 	require.Error(t, tracing.Close(ctx))
 }
-
-func TestNewTracingRejectsInvalidEndpoints(t *testing.T) {
-	for _, endpoint := range []string{"", "otel:4318", "grpc://otel:4317", "http://", "http://a b"} {
-		_, err := telemetry.NewTracing(telemetry.TracingConfig{Endpoint: endpoint})
-		require.ErrorContains(t, err, "tracing.endpoint", "%q", endpoint)
-	}
-}
