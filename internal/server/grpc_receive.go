@@ -19,7 +19,6 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -172,7 +171,7 @@ func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservat
 	return out, nil
 }
 
-var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("keys").Number()
+var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("keys")
 
 // unmarshal decodes a request. Before decoding, it counts the keys, and fails if there are too many or if too little
 // memory is left for them. A limit on the message size is not enough, because an empty key takes only 2 bytes in the
@@ -181,7 +180,7 @@ func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *re
 	whole := data.MaterializeToBuffer(&apicodec.Buffers)
 	defer whole.Free()
 	if _, ok := into.(*coordsvcv1.FindCoordinatorsRequest); ok {
-		if err := l.reserveKeys(countField(whole.ReadOnlyData(), keysField), memory); err != nil {
+		if err := l.reserveKeys(countEntries(whole.ReadOnlyData(), keysField), memory); err != nil {
 			return err
 		}
 	}
@@ -193,29 +192,6 @@ func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *re
 			strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")))
 	}
 	return nil
-}
-
-// countField returns how often a string field occurs in an encoded message. It stops at the first malformed byte.
-func countField(message []byte, number protowire.Number) int {
-	count := 0
-	text := byte(protowire.EncodeTag(number, protowire.BytesType)) // the tag fits into one byte for field numbers up to 15
-	for len(message) > 0 {
-		if len(message) > 1 && message[0] == text && message[1] < 0x80 && len(message) >= 2+int(message[1]) {
-			count++ // fast path for a key under 128 bytes, because refusing too many keys must be cheap
-			message = message[2+int(message[1]):]
-			continue
-		}
-
-		found, wireType, n := protowire.ConsumeField(message)
-		if n < 0 {
-			break
-		}
-		if found == number && wireType == protowire.BytesType { // with another wire type, protobuf treats the field as unknown
-			count++
-		}
-		message = message[n:]
-	}
-	return count
 }
 
 func malformed(text string) error {

@@ -174,8 +174,8 @@ func rawGRPC(t *testing.T, r *runningServer, compression string, body []byte) st
 	return code + " " + errorInfoOf(status.FromProto(answered)).GetReason()
 }
 
-// FuzzCountField checks that countField finds the same number of keys as proto.Unmarshal in every valid message.
-func FuzzCountField(f *testing.F) {
+// FuzzCountEntries checks that countEntries finds the same number of keys as proto.Unmarshal in every valid message.
+func FuzzCountEntries(f *testing.F) {
 	for _, keys := range [][]string{nil, {""}, {"a", "b"}, {strings.Repeat("k", 127), strings.Repeat("k", 128), "x"}} {
 		message, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{KeyType: coordsvcv1.KeyType_SHARE, Keys: keys})
 		require.NoError(f, err)
@@ -185,7 +185,7 @@ func FuzzCountField(f *testing.F) {
 	f.Fuzz(func(t *testing.T, message []byte) {
 		req := new(coordsvcv1.FindCoordinatorsRequest)
 		if proto.Unmarshal(message, req) == nil {
-			require.Equal(t, len(req.GetKeys()), countField(message, keysField))
+			require.Equal(t, len(req.GetKeys()), countEntries(message, keysField))
 		}
 	})
 }
