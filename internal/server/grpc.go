@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"google.golang.org/grpc"
@@ -16,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server/connlimit"
 )
 
-func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, conns *connlimit.Limiter, logger *slog.Logger) *grpc.Server {
+func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, conns *connlimit.Limiter) *grpc.Server {
 	g := grpc.NewServer(append(grpcLimits(cfg),
 		grpc.Creds(access.grpcCredentials()),
 		grpc.StatsHandler(conns.StatsHandler(isAPIMethod)),
@@ -26,8 +25,8 @@ func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *healt
 		grpc.UnaryInterceptor(calls.unary()),
 		grpc.ChainStreamInterceptor(calls.streams()...),
 	)...)
-	g.RegisterService(readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, logger), svc)
-	g.RegisterService(readAfterAuth(&healthv1.Health_ServiceDesc, logger), h)
+	g.RegisterService(readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc), svc)
+	g.RegisterService(readAfterAuth(&healthv1.Health_ServiceDesc), h)
 	if cfg.Reflection {
 		reflection.Register(g)
 	}

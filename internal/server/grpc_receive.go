@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -46,16 +44,10 @@ type messageStream interface {
 // grpcRequest implements unreadRequest for gRPC.
 type grpcRequest struct {
 	message any
-	decode  func(message any) error // grpc-go's own reader; used if the stream doesn't implement messageStream
-	warn    func()                  // logs a warning when r.decode has to be used
 }
 
 func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation) error {
-	stream, ok := grpc.ServerTransportStreamFromContext(ctx).(messageStream)
-	if !ok {
-		r.warn()
-		return r.decode(r.message)
-	}
+	stream := grpc.ServerTransportStreamFromContext(ctx).(messageStream)
 	timeout := l.bodyTimeout()
 	pausedBefore := connlimit.Paused(ctx)
 	timer := time.AfterFunc(timeout, func() { // ends the call before the requestID interceptor can set the trailer
@@ -74,18 +66,14 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 // request before any interceptor runs. So readAfterAuth returns a copy of the service descriptor whose handlers leave the
 // decoding to the [admission] interceptor, which runs after authentication. Health checks need no authentication, but they
 // are read in the same way, so that [limiter.readCheck] can limit them.
-func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
-	warn := sync.OnceFunc(func() {
-		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",
-			"limit_bytes", maxOtherMessageBytes)
-	})
+func readAfterAuth(service *grpc.ServiceDesc) *grpc.ServiceDesc {
 	wrapped := *service
 	wrapped.Methods = slices.Clone(service.Methods)
 	for i, method := range service.Methods {
-		wrapped.Methods[i].Handler = func(srv any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+		wrapped.Methods[i].Handler = func(srv any, ctx context.Context, _ func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 			record := &callRecord{}
 			readLater := func(message any) error {
-				record.unread = &grpcRequest{message, decode, warn}
+				record.unread = &grpcRequest{message}
 				return nil
 			}
 			return method.Handler(srv, context.WithValue(ctx, callRecordKey{}, record), readLater, interceptor)

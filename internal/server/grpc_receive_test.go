@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"io"
-	"log/slog"
 	"net/http"
 	"strings"
 	"sync"
@@ -23,7 +22,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // sendMessages sends the raw messages on one FindCoordinators stream and returns the response. If halfClose is true, it
@@ -237,32 +235,4 @@ func TestEachConcurrentGRPCCallGetsTheFullTimeoutToSendItsRequest(t *testing.T) 
 		})
 	}
 	calls.Wait()
-}
-
-// This test simulates a version of grpc-go whose streams don't implement messageStream (see grpc_receive.go). The server must
-// fall back to normal decoding, and log the fallback only once.
-func TestServerFallsBackToStandardDecodingIfGRPCInternalsChange(t *testing.T) {
-	log := new(testenv.Buffer)
-	limits := newLimiter(DefaultConfig())
-	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))
-	calls := chain{admission(limits)}
-	svc := &fakeService{}
-
-	for _, method := range service.Methods {
-		if method.MethodName != "GetCoordinator" {
-			continue
-		}
-		for _, key := range []string{"a", "b"} {
-			decode := func(into any) error {
-				into.(*coordsvcv1.GetCoordinatorRequest).Key = key
-				return nil
-			}
-			ctx := grpc.NewContextWithServerTransportStream(t.Context(), discardHeaders{})
-			_, err := method.Handler(svc, ctx, decode, calls.unary())
-			require.NoError(t, err)
-			require.Equal(t, key, svc.lastRequest().(*coordsvcv1.GetCoordinatorRequest).GetKey())
-		}
-	}
-
-	require.Equal(t, 1, strings.Count(log.String(), "this version of grpc-go"), log.String())
 }

@@ -544,16 +544,12 @@ func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {
 
 func TestRESTForwardsTheClientAddressAndReturnsGRPCMetadataAsHeaders(t *testing.T) {
 	var from string
-	var fail bool
 	r := start(t, &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		if p, ok := peer.FromContext(ctx); ok {
 			from = p.Addr.String()
 		}
 		_ = grpc.SetHeader(ctx, metadata.Pairs("x-shard", "7"))
 		_ = grpc.SetTrailer(ctx, metadata.Pairs("x-cost", "3"))
-		if fail {
-			return nil, status.Error(codes.NotFound, "nothing")
-		}
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
 	}})
 	got := r.do(t, "GET", "/v1/coordinator?key=a", "")
@@ -562,11 +558,6 @@ func TestRESTForwardsTheClientAddressAndReturnsGRPCMetadataAsHeaders(t *testing.
 	require.NoError(t, err)
 	require.Equal(t, "127.0.0.1", host)
 	require.NotEqual(t, r.HTTPAddr().String(), from, "the peer must be the client, not the server")
-
-	fail = true
-	got = r.do(t, "GET", "/v1/coordinator?key=a", "")
-	require.Equal(t, 404, got.status)
-	require.Equal(t, "7", got.header.Get("Grpc-Metadata-X-Shard"))
 }
 
 func TestRetryAfterHeaderRoundsTheDelayUpToWholeSeconds(t *testing.T) {

@@ -228,7 +228,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	if err != nil {
 		return nil, err
 	}
-	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, s.conns, logger) }
+	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, s.conns) }
 	s.rest = &http.Server{
 		Handler:           rest,
 		ConnState:         s.conns.ConnState,
