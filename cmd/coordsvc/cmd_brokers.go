@@ -49,7 +49,7 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	}
 
 	names := func() []string { return nodeIDs(brokers) }
-	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) error { return printBrokers(w, brokers) }); err != nil {
+	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) { printBrokers(w, brokers) }); err != nil {
 		return err
 	}
 	if c.Output != "json" {

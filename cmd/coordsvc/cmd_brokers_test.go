@@ -127,7 +127,7 @@ func TestBrokersCommandOmitsAdviceOnceABrokerHasRecovered(t *testing.T) {
 		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(c.since), LastError: last}
 
 		var out strings.Builder
-		require.NoError(t, printBrokers(&out, &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{broker}}))
+		printBrokers(&out, &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{broker}})
 		require.Contains(t, out.String(), c.want, name)
 	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -132,11 +131,7 @@ func warnListen(inv *invocation, loaded *config.Loaded) {
 func printSettings(inv *invocation, format string, entries []config.Entry) error {
 	switch format {
 	case "json":
-		var text bytes.Buffer
-		if err := app.WriteSettings(&text, entries); err != nil {
-			return err
-		}
-		_, err := inv.out.Write(keytext.EscapeJSON(text.Bytes()))
+		_, err := inv.out.Write(keytext.EscapeJSON(app.SettingsJSON(entries)))
 		return err
 	case "yaml":
 		return settingsYAML(inv.out, entries)

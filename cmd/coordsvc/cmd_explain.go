@@ -58,7 +58,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 
 	printWarning(inv.err, resp.GetWarning())
 	printWarning(inv.err, listWarning(keys, resp.GetResults()))
-	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, c.Type.api, resp.GetResults()) }); err != nil {
+	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) { printExplanations(w, c.Type.api, resp.GetResults()) }); err != nil {
 		return err
 	}
 
@@ -83,10 +83,10 @@ func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 	return exists && d.GetProblem() == "" && e.GetPartition().GetProblem() == ""
 }
 
-func printExplanations(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) error {
+func printExplanations(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) {
 	if len(results) > maxExplainedInFull {
 		printExplanationSummary(w, t, results)
-		return nil
+		return
 	}
 
 	printed := once{}
@@ -94,22 +94,17 @@ func printExplanations(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
-		if err := printExplanation(w, result.GetExplanation(), printed); err != nil {
-			return err
-		}
+		printExplanation(w, result.GetExplanation(), printed)
 	}
-	return nil
 }
 
-func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) error {
+func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) {
 	printf(w, "%s\n", e.GetMessage())
 	printAdvice(w, e, printed)
 	if warning := e.GetPartition().GetWarning(); warning != "" {
 		printf(w, "Warning: %s\n", warning)
 	}
-	if err := printDescription(w, e.GetDescription()); err != nil {
-		return err
-	}
+	printDescription(w, e.GetDescription())
 
 	if gaps := newGaps(e, printed); gaps != nil {
 		fmt.Fprintln(w)
@@ -119,12 +114,12 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 
 	p := e.GetPartition()
 	if p == nil {
-		return nil
+		return
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE")
 	printf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p))
-	return table.Flush()
+	_ = table.Flush()
 }
 
 // printAdvice prints what to do about a key, except for the parts that were printed before.
@@ -155,9 +150,9 @@ func newGaps(e *coordsvcv1.Explanation, printed once) (gaps []*coordsvcv1.Gap) {
 
 // printDescription prints the state, topics and members of a key. It prints nothing if the key doesn't exist, because
 // the explanation's message already says so.
-func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
+func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) {
 	if !d.GetExists() {
-		return nil
+		return
 	}
 
 	printf(w, "\nState: %s\n", cmp.Or(d.GetSummary(), d.GetState(), "not known"))
@@ -168,7 +163,7 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 		printf(w, "Topics: %s\n", topicsText(d))
 	}
 	if len(d.GetMembers()) == 0 {
-		return nil
+		return
 	}
 
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -183,7 +178,7 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 	if more := int(d.GetMemberCount()) - len(d.GetMembers()); more > 0 {
 		printf(table, "and %s more\n", english.Number(more))
 	}
-	return table.Flush()
+	_ = table.Flush()
 }
 
 func topicsText(d *coordsvcv1.KeyDescription) string {

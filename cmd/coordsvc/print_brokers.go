@@ -23,7 +23,7 @@ func addressText(b *coordsvcv1.Broker) string {
 
 // printBrokers prints the table of brokers, followed by notes on their health and their last errors. It leaves
 // resp.Problems to be printed separately.
-func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
+func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) {
 	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
 	health := len(resp.GetBrokerHealth()) > 0
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -43,14 +43,11 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 		printf(table, "%s\t%s\t%s\t%s\t%d\n",
 			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen())
 	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
+	_ = table.Flush()
 
 	printParagraph(w, controllerLines(resp))
 	printParagraph(w, healthLines(resp))
 	printParagraph(w, errorLines(resp))
-	return nil
 }
 
 // controllerLines returns a line that names the active controller, or nil if that is not known.

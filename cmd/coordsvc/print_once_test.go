@@ -22,7 +22,7 @@ func TestPartitionTableCollapsesUnderReplicatedRowsDuringAnOutage(t *testing.T) 
 		}
 
 		var out strings.Builder
-		require.NoError(t, printPartitions(&out, list, fold))
+		printPartitions(&out, list, fold)
 		return out.String()
 	}
 

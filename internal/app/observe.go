@@ -1,7 +1,6 @@
 package app
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"time"
@@ -75,16 +74,11 @@ func (s *Service) certificates() []telemetry.Certificate {
 }
 
 // addToServer adds the metrics, the traces, and the settings for /configz to the server's config.
-func (o *monitoring) addToServer(cfg *server.Config, loaded *config.Loaded) error {
-	var settings bytes.Buffer
-	if err := WriteSettings(&settings, loaded.Entries()); err != nil {
-		return err
-	}
+func (o *monitoring) addToServer(cfg *server.Config, loaded *config.Loaded) {
 	cfg.Metrics, cfg.Tracing = o.metrics, o.tracing
 	cfg.OnLimit = o.metrics.LimitMet
-	cfg.Settings = settings.Bytes()
+	cfg.Settings = SettingsJSON(loaded.Entries())
 	cfg.Pprof = loaded.Admin.Pprof
-	return nil
 }
 
 // flushTimeout limits the time to send the remaining trace spans at shutdown.

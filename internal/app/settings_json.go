@@ -1,14 +1,14 @@
 package app
 
 import (
+	"bytes"
 	"encoding/json"
-	"io"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// WriteSettings writes the settings as JSON, for /configz and for the command coordsvc config.
-func WriteSettings(w io.Writer, entries []config.Entry) error {
+// SettingsJSON returns the settings as JSON, for /configz and for the command coordsvc config.
+func SettingsJSON(entries []config.Entry) []byte {
 	type row struct {
 		Setting string `json:"setting"`
 		Value   string `json:"value"`
@@ -19,8 +19,10 @@ func WriteSettings(w io.Writer, entries []config.Entry) error {
 	for _, e := range entries {
 		rows = append(rows, row{e.Name(), e.Value, e.Origin.Source.String(), e.Origin.Name})
 	}
-	encoder := json.NewEncoder(w)
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
-	return encoder.Encode(rows)
+	_ = encoder.Encode(rows) // strings always encode, and the buffer takes every write
+	return text.Bytes()
 }
