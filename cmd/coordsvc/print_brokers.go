@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/display"
 )
 
 func addressText(b *coordsvcv1.Broker) string {
@@ -45,21 +46,11 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) {
 	}
 	_ = table.Flush()
 
-	printParagraph(w, controllerLines(resp))
+	if controller := display.ActiveController(resp); controller != "" {
+		printf(w, "\n%s\n", controller)
+	}
 	printParagraph(w, healthLines(resp))
 	printParagraph(w, errorLines(resp))
-}
-
-// controllerLines returns a line that names the active controller, or nil if that is not known.
-func controllerLines(resp *coordsvcv1.ListBrokersResponse) []string {
-	if resp.ActiveController == nil {
-		return nil
-	}
-	subject := "Node" // a dedicated controller has no row
-	if slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetNodeId() == resp.GetActiveController() }) {
-		subject = "Broker"
-	}
-	return []string{fmt.Sprintf("%s %d is the active controller.", subject, resp.GetActiveController())}
 }
 
 // healthLines returns lines that say why brokers are not up, and what to do. It skips the brokers that resp.Problems

@@ -180,10 +180,3 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	}
 	return section
 }
-
-func keysOf(results []*result) (keys []string) {
-	for _, r := range results {
-		keys = append(keys, r.GetKey())
-	}
-	return keys
-}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/display"
 )
 
 type partitionList struct {
@@ -122,7 +123,7 @@ func newPartitionRow(p *page, kind *keyKind, part *partition) partitionRow {
 		Leader:        "none",
 		Replicas:      nodeList(decimals(part.GetReplicas())),
 		InSync:        nodeList(decimals(part.GetInSync())),
-		Offline:       nodeList(offlineReplicas(part)),
+		Offline:       nodeList(display.OfflineReplicas(part)),
 		Keys:          link{atLeast(int(part.GetKeys()), keysUnknown(part)), p.keysLink(kind, partitions{part})},
 		IfLeaderStops: ifLeaderStops(part),
 	}
@@ -133,17 +134,6 @@ func newPartitionRow(p *page, kind *keyKind, part *partition) partitionRow {
 }
 
 func nodeList(nodes []string) string { return cmp.Or(strings.Join(nodes, ", "), "none") }
-
-// offlineReplicas adds "(disk)" to a replica whose broker is running, but whose log directory has failed.
-func offlineReplicas(p *partition) []string {
-	texts := decimals(p.GetOffline())
-	for i, node := range p.GetOffline() {
-		if slices.Contains(p.GetOnFailedDisk(), node) {
-			texts[i] += " (disk)"
-		}
-	}
-	return texts
-}
 
 func ifLeaderStops(p *partition) mark {
 	switch fate := p.GetFate(); {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/outcomes"
+	"github.com/coordsvc/coordsvc/internal/display"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
@@ -36,9 +36,9 @@ const (
 )
 
 // newFlow returns the diagram of what would happen if the requested brokers stopped. It has one row for each outcome that
-// [outcomes.Shown] selects. If there is no such outcome, newFlow returns nil.
+// [display.Outcomes] selects. If there is no such outcome, newFlow returns nil.
 func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
-	shown := outcomes.Shown(resp)
+	shown := display.Outcomes(resp)
 	if len(shown) == 0 {
 		return nil
 	}
