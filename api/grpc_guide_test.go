@@ -193,7 +193,7 @@ func serve(t *testing.T, settings ...string) string {
 		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s",
 	)})
 	require.NoError(t, err)
-	service, err := app.Open(loaded, app.Build{}, slog.New(slog.DiscardHandler))
+	service, err := app.Open(loaded, app.Build{}, app.Network{}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	stopped := make(chan error, 1)
 	go func() {

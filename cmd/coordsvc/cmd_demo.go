@@ -61,7 +61,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 	log := inv.serviceLog(loaded.Log)
 	defer log.End()
 
-	open, err := app.Open(loaded, thisBuild().Build, log.Logger)
+	open, err := app.Open(loaded, thisBuild().Build, app.Network{}, log.Logger)
 	if err != nil {
 		return err
 	}
