@@ -19,7 +19,7 @@ func largeMetadata(t testing.TB, topics int) (*MetadataResponse, []byte) {
 		}
 		m.Topics = append(m.Topics, topic)
 	}
-	body, err := m.Encode(nil, 10)
+	body, err := encodeAny(m, nil, 10)
 	require.NoError(t, err)
 	return m, body
 }
@@ -38,7 +38,7 @@ func TestDecodingALargeMetadataResponseAllocatesLittle(t *testing.T) {
 func TestReadingOnlyTheBrokerListFromAMetadataResponseAllocatesLittle(t *testing.T) {
 	m, _ := largeMetadata(t, 5_000)
 	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
-	body, err := m.Encode(nil, 0)
+	body, err := encodeAny(m, nil, 0)
 	require.NoError(t, err)
 
 	var got MetadataResponse

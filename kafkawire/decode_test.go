@@ -9,7 +9,7 @@ import (
 // Each body has exactly one defect. Some cases also check the exact error message.
 func TestDecodeRejectsMalformedBodies(t *testing.T) {
 	for name, c := range map[string]struct {
-		message Request
+		message anyMessage
 		version Version
 		body    string
 		want    error
@@ -76,7 +76,7 @@ func TestDecodeRejectsMalformedBodies(t *testing.T) {
 func TestDecoderToleratesUnexpectedNullsAndUnusedFields(t *testing.T) {
 	missing := Coordinator{NodeID: NoNode, Port: -1, ErrorCode: ErrCoordinatorNotAvailable}
 	for name, c := range map[string]struct {
-		got, want Request
+		got, want anyMessage
 		version   Version
 		body      string
 	}{

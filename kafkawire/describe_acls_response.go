@@ -29,12 +29,6 @@ func (m *DescribeACLsResponse) fields(c *codec) {
 	c.emptyArray("Resources")
 }
 
-// Encode implements [Response]. It appends the body in version v to dst.
-func (m *DescribeACLsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := encoder(dst, "DescribeACLsResponse", m.APIKey(), v)
-	return c.encode(func() { m.fields(&c) })
-}
-
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeACLsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeACLsResponse", m.APIKey(), v)

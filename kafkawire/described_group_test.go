@@ -22,7 +22,7 @@ type describedGroups struct {
 
 // groupsResponse converts m to a response of the given API, and clears the fields that version v doesn't have. For
 // example, DescribeGroups v0 has no throttle time, so ThrottleMillis becomes 0.
-func groupsResponse(key APIKey, v Version, m describedGroups) Request {
+func groupsResponse(key APIKey, v Version, m describedGroups) anyMessage {
 	classic := key == APIKeyDescribeGroups
 	if classic && v == 0 {
 		m.ThrottleMillis = 0
@@ -47,7 +47,7 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 		}
 	}
 
-	return map[APIKey]Request{
+	return map[APIKey]anyMessage{
 		APIKeyDescribeGroups:        (*DescribeGroupsResponse)(&m),
 		APIKeyConsumerGroupDescribe: (*ConsumerGroupDescribeResponse)(&m),
 		APIKeyShareGroupDescribe:    (*ShareGroupDescribeResponse)(&m),
@@ -57,7 +57,7 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 
 // withoutAssignments clears the Assignment field of each group in m, so that messages can be compared. The decoder derives
 // that field from the data of the group's members, so it may differ after a round trip through encoding and decoding.
-func withoutAssignments(m Request) Request {
+func withoutAssignments(m anyMessage) anyMessage {
 	if value := reflect.ValueOf(m).Elem(); value.CanConvert(reflect.TypeFor[describedGroups]()) {
 		groups := value.FieldByName("Groups").Interface().([]DescribedGroup)
 		for i := range groups {
@@ -67,14 +67,14 @@ func withoutAssignments(m Request) Request {
 	return m
 }
 
-func sampleGroups(key APIKey, v Version) Request {
+func sampleGroups(key APIKey, v Version) anyMessage {
 	return groupsResponse(key, v, describedGroups{ThrottleTime{25}, []DescribedGroup{
 		{ID: "orders", State: "Stable", ProtocolType: "consumer", Members: []GroupMember{{"m-1", "pod-0", "app", "/10.0.0.7"}, {}}},
 		{ErrorCode: ErrGroupIDNotFound, ID: "gruppe-ä"},
 	}})
 }
 
-func (g generator) groupsResponse(key APIKey, v Version) Request {
+func (g generator) groupsResponse(key APIKey, v Version) anyMessage {
 	member := func() GroupMember { return GroupMember{g.string(), g.string(), g.string(), g.string()} }
 	return groupsResponse(key, v, describedGroups{ThrottleTime{g.int32()}, few(g, func() DescribedGroup {
 		return DescribedGroup{ErrorCode(g.int16()), g.string(), g.string(), g.string(), few(g, member), nil, g.string()}
@@ -83,8 +83,7 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 
 // groupsResponseToKmsg converts m, a response that describes groups, to the matching type of the kmsg library. kmsg's
 // groups and members have more fields than ours. The callback initStruct supplies the values for those extra fields.
-// Although m is a response, it can be passed as a Request, because the two interfaces have the same methods.
-func groupsResponseToKmsg(m Request, initStruct func(reflect.Value)) kmsgMessage {
+func groupsResponseToKmsg(m anyMessage, initStruct func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
 	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)

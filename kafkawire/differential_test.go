@@ -34,7 +34,7 @@ func TestAgainstKmsg(t *testing.T) {
 			theirs.SetVersion(int16(v))
 			want := theirs.AppendTo(nil)
 
-			got, err := ours.Encode(nil, v)
+			got, err := encodeAny(ours, nil, v)
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 
@@ -46,7 +46,7 @@ func TestAgainstKmsg(t *testing.T) {
 }
 
 // randomMessage returns a message of m's type with random values. Fields that version v doesn't have keep their defaults.
-func randomMessage(rng *rand.Rand, m message, v Version) Request {
+func randomMessage(rng *rand.Rand, m message, v Version) anyMessage {
 	g := generator{rng}
 	switch m.new().(type) {
 	case *APIVersionsRequest:
@@ -412,7 +412,7 @@ func (g generator) metadataTopic(v Version) MetadataTopic {
 }
 
 // toKmsg converts a kafkawire message to the equivalent kmsg message.
-func toKmsg(m Request, v Version) kmsgMessage {
+func toKmsg(m anyMessage, v Version) kmsgMessage {
 	switch m := m.(type) {
 	case *APIVersionsRequest:
 		k := kmsg.NewPtrApiVersionsRequest()
@@ -846,7 +846,7 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 		require.True(t, m.response, "kafkawire accepts a request that kmsg rejects: %v", theirErr)
 
 		// Encoding the response again must produce bytes that kmsg accepts.
-		again, err := ours.Encode(nil, v)
+		again, err := encodeAny(ours, nil, v)
 		require.NoError(t, err)
 		require.NoError(t, theirs.ReadFrom(again))
 		require.Equal(t, fromKmsg(theirs, layout), ours)
@@ -880,7 +880,7 @@ func newKmsg(m message) kmsgMessage {
 }
 
 // fromKmsg converts an ApiVersions or FindCoordinator message from its kmsg type to the equivalent kafkawire type.
-func fromKmsg(k kmsgMessage, v Version) Request {
+func fromKmsg(k kmsgMessage, v Version) anyMessage {
 	switch k := k.(type) {
 	case *kmsg.ApiVersionsRequest:
 		return &APIVersionsRequest{k.ClientSoftwareName, k.ClientSoftwareVersion, k.ClusterID, k.NodeID}

@@ -30,8 +30,8 @@
 // broker that can't parse a request closes the connection, and all other requests in flight then fail. If a message is
 // invalid, the caller's buffer stays unchanged.
 //
-// The messages are not generated. Each message lists its fields once, in an unexported method that both Encode and
-// Decode call, so the two directions cannot disagree. The exception is FindCoordinator, which is faster with separate
+// The messages are not generated. Each message lists its fields once, in an unexported method that both encoding and
+// decoding use, so the two directions cannot disagree. The exception is FindCoordinator, which is faster with separate
 // code for each direction.
 //
 // The comments use these terms:
@@ -53,8 +53,8 @@ package kafkawire
 //
 // Most messages encode and decode their body in one method, named fields. It calls the codec once for each
 // field (see codec.go and codec_*.go). The headers and FindCoordinator are exceptions. Every lookup uses
-// them, so they are written by hand for speed. To add a version of FindCoordinator, edit check(), Encode()
-// and Decode() wherever the steps below say fields().
+// them, so they are written by hand for speed. To add a version of FindCoordinator, edit the request's check(),
+// Encode() and Decode(), and the response's fields() and decode(), wherever the steps below say fields().
 //
 // To add a version of a message:
 // 1. Raise its version range in the table of api.go, and set its first flexible version if it gets one
@@ -73,7 +73,7 @@ package kafkawire
 // 1. Add an APIKey<name> constant and a row in the table of api.go
 // 2. Write <name>_request.go and <name>_response.go, each with a [Request] or
 //    [Response] whose doc comment names versions, layout, headers and source.
-//    Give it a method named fields, and Encode and Decode like those of SaslHandshake.
+//    Give it a method named fields, and the same other methods as the messages of SaslHandshake.
 //    If the response has a throttle time, embed ThrottleTime
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
 //    line for each message to fuzz_test.go. Then follow steps 3 and 4 of "To add a version of a message"

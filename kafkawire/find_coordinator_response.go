@@ -52,7 +52,7 @@ type Coordinator struct {
 	Port      int32
 	ErrorCode ErrorCode
 	// ErrorMessage is rarely worth showing to a user. On success, brokers send "NONE" (v1 to v3), "" or null. From v4
-	// on, they also send "" with most errors. Decode turns null into "", and Encode never writes null.
+	// on, they also send "" with most errors. Decode turns null into "", and encoding never writes null.
 	ErrorMessage string
 }
 
@@ -63,64 +63,36 @@ const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorResponse) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// Like [FindCoordinatorRequest], this response is encoded and decoded without a [codec], for speed. Every lookup decodes
-// this response, and a codec would take about 10% longer for a single coordinator.
+// fields is used only for encoding. Every lookup decodes this response, and a [codec] would take about 10% longer for a
+// single coordinator, so decoding is written by hand.
+func (m *FindCoordinatorResponse) fields(c *codec) {
+	if c.version >= 1 {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	}
+	if c.version >= FirstBatched {
+		c.structs("Coordinators", minCoordinator, &m.Coordinators, func(row *Coordinator) {
+			c.string("Key", &row.Key)
+			c.int32("NodeId", &row.NodeID)
+			c.string("Host", &row.Host)
+			c.int32("Port", &row.Port)
+			c.errorCode(&row.ErrorCode)
+			c.string("ErrorMessage", &row.ErrorMessage)
+		})
+		return
+	}
 
-func (m *FindCoordinatorResponse) check(v Version) error {
-	c := checker{message: "FindCoordinatorResponse", version: v}
-	c.requireSupported(APIKeyFindCoordinator)
-	if v < FirstBatched && len(m.Coordinators) != 1 {
+	if len(m.Coordinators) != 1 {
 		c.refuse("", fmt.Errorf("%w: %d coordinators, but below v%d an answer carries exactly one", ErrKeyCount, len(m.Coordinators), FirstBatched))
+		return
 	}
-	for i := range m.Coordinators {
-		row := &m.Coordinators[i]
-		c.string("Key", row.Key)
-		c.string("Host", row.Host)
-		c.string("ErrorMessage", row.ErrorMessage)
+	row := &m.Coordinators[0]
+	c.errorCode(&row.ErrorCode)
+	if c.version >= 1 {
+		c.string("ErrorMessage", &row.ErrorMessage)
 	}
-	return c.err
-}
-
-// Encode implements [Response]. It appends the body in version v to dst. It omits the fields that the version lacks: the
-// key below v4, and the error message and the throttle time in v0.
-func (m *FindCoordinatorResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := newBodyWriter(dst, APIKeyFindCoordinator, v)
-	if v >= 1 {
-		w.int32(m.ThrottleMillis)
-	}
-	if v < FirstBatched {
-		m.Coordinators[0].encodeSingle(&w, v)
-	} else {
-		w.array(len(m.Coordinators))
-		for i := range m.Coordinators {
-			m.Coordinators[i].encodeRow(&w)
-		}
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (row *Coordinator) encodeSingle(w *writer, v Version) {
-	w.int16(int16(row.ErrorCode))
-	if v >= 1 {
-		w.string(row.ErrorMessage)
-	}
-	w.int32(row.NodeID)
-	w.string(row.Host)
-	w.int32(row.Port)
-}
-
-func (row *Coordinator) encodeRow(w *writer) {
-	w.string(row.Key)
-	w.int32(row.NodeID)
-	w.string(row.Host)
-	w.int32(row.Port)
-	w.int16(int16(row.ErrorCode))
-	w.string(row.ErrorMessage)
-	w.tags()
+	c.int32("NodeId", &row.NodeID)
+	c.string("Host", &row.Host)
+	c.int32("Port", &row.Port)
 }
 
 // Decode implements [Response]. It fills m from src, a body in version v.

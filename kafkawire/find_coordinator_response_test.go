@@ -16,7 +16,7 @@ func TestResponseWithFarMoreCoordinatorsThanKeysIsRejected(t *testing.T) {
 		if rows > 0 {
 			want.Coordinators = slices.Repeat([]Coordinator{row}, rows)
 		}
-		body, err := want.Encode(nil, 6)
+		body, err := EncodeResponse(nil, &want, 6)
 		require.NoError(t, err)
 
 		var got FindCoordinatorResponse

@@ -94,7 +94,7 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 		return
 	}
 	// A decoded message must survive being encoded and decoded again, apart from its group assignments.
-	encoded, err := withoutAssignments(first).Encode(nil, v)
+	encoded, err := encodeAny(withoutAssignments(first), nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
 		return // Decode accepts some invalid requests, so that a test broker can answer them, but Encode rejects them
 	}
@@ -102,7 +102,7 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 	second, _ := sample(t, m, v) // Decode must overwrite all of the sample's values
 	require.NoError(t, second.Decode(encoded, v))
 	require.Equal(t, first, withoutAssignments(second))
-	again, err := second.Encode(nil, v)
+	again, err := encodeAny(second, nil, v)
 	require.NoError(t, err)
 	require.Equal(t, encoded, again)
 }
@@ -140,7 +140,7 @@ func FuzzRequestHeader(f *testing.F) {
 		versions := Supported(m.key)
 		for v := versions.Min; v <= versions.Max; v++ {
 			filled, _ := sample(f, m, v)
-			frame, err := AppendRequest(nil, RequestHeader{Version: v, CorrelationID: 7, ClientID: "coordsvc"}, filled)
+			frame, err := AppendRequest(nil, RequestHeader{Version: v, CorrelationID: 7, ClientID: "coordsvc"}, filled.(Request))
 			require.NoError(f, err)
 			f.Add(frame[sizeLength:])
 		}
@@ -175,7 +175,7 @@ func FuzzResponseHeader(f *testing.F) {
 		versions := Supported(m.key)
 		for v := versions.Min; v <= versions.Max; v++ {
 			filled, _ := sample(f, m, v)
-			frame, err := AppendResponse(nil, 7, v, filled)
+			frame, err := AppendResponse(nil, 7, v, filled.(Response))
 			require.NoError(f, err)
 			f.Add(int16(m.key), int16(v), frame[sizeLength:])
 		}
@@ -203,7 +203,7 @@ func FuzzResponseHeader(f *testing.F) {
 	})
 }
 
-// A rawMessage is a message whose Encode writes the given body unchanged.
+// A rawMessage is a request or a response that is encoded as the given body.
 type rawMessage struct {
 	key  APIKey
 	body []byte
@@ -212,6 +212,13 @@ type rawMessage struct {
 func (m rawMessage) APIKey() APIKey                               { return m.key }
 func (m rawMessage) Encode(dst []byte, _ Version) ([]byte, error) { return append(dst, m.body...), nil }
 func (m rawMessage) Decode([]byte, Version) error                 { panic("not for decoding") }
+
+func (m rawMessage) fields(c *codec) {
+	if c.writing {
+		c.w.dst = append(c.w.dst, m.body...)
+		c.w.flexible = false // the body already ends in its tagged fields
+	}
+}
 
 func FuzzSharePartition(f *testing.F) {
 	for _, key := range []string{"sg:nT3i4OXyR0mr0my1RZx9pQ:0", "a:b:nT3i4OXyR0mr0my1RZx9pQ:2147483647", "::", "", " :nT3i4OXyR0mr0my1RZx9pQ:1"} {

@@ -119,7 +119,7 @@ func TestGoldenFindCoordinatorResponsesDecodeCorrectly(t *testing.T) {
 			require.NoError(t, got.Decode(body, c.version))
 			require.Equal(t, c.want, got)
 
-			again, err := got.Encode(nil, c.version)
+			again, err := EncodeResponse(nil, &got, c.version)
 			require.NoError(t, err)
 			require.Equal(t, c.lossless, string(body) == string(again))
 		})
@@ -164,7 +164,7 @@ func TestUnsupportedVersionErrorFromApiVersionsAlwaysUsesTheV0Format(t *testing.
 			if name == "null list" {
 				continue
 			}
-			again, err := got.Encode(nil, v)
+			again, err := encodeAny(got, nil, v)
 			require.NoError(t, err)
 			require.Equal(t, unhex(t, c.body), again)
 		}
@@ -194,7 +194,7 @@ func TestVersionNegotiationFailsIfTheBrokerLacksTheAPI(t *testing.T) {
 }
 
 func TestFinalizedFeaturesEpochIsFoundAmongOtherTaggedFields(t *testing.T) {
-	empty, err := new(APIVersionsResponse).Encode(nil, 3)
+	empty, err := encodeAny(new(APIVersionsResponse), nil, 3)
 	require.NoError(t, err)
 
 	for name, c := range map[string]struct {

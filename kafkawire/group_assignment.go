@@ -6,7 +6,7 @@ import (
 )
 
 // A GroupAssignment summarizes what the members of a [DescribedGroup] subscribe to, and what is assigned to them. The
-// full lists grow with the number of members times the number of topics, so Decode keeps only this summary. Encode,
+// full lists grow with the number of members times the number of topics, so Decode keeps only this summary. Encoding,
 // which test brokers use, generates subscriptions and assignments that match the summary.
 type GroupAssignment struct {
 	// Epoch is the epoch of the target assignment. A classic group has none.
@@ -21,15 +21,15 @@ type GroupAssignment struct {
 	// ConsumerGroupDescribe reports it.
 	Pattern string
 	// SubscriptionsDiffer means that the members of a classic group don't all subscribe to the same topics.
-	// Test brokers can set it to make Encode write such a group. The first member then subscribes to
+	// Test brokers can set it to make EncodeResponse write such a group. The first member then subscribes to
 	// Topics[0], and the other members to Topics[1:].
 	SubscriptionsDiffer bool
 	// Misassigned reports that a member of a classic group owns partitions of a topic without subscribing to that topic.
-	// Decode checks only the topics in Topics, and Encode ignores Misassigned.
+	// Decode checks only the topics in Topics, and encoding ignores Misassigned.
 	Misassigned bool
 	// Owned maps each topic to the partitions that the topic's subscribers own. For example, if two subscribers of "orders"
 	// own partitions 2 and 0, Owned["orders"] is [0, 2]. The lists are sorted, without duplicates. A topic has an entry if
-	// it is in Topics and has a subscriber. Decode fills Owned only for a classic group. Encode ignores Owned: when it
+	// it is in Topics and has a subscriber. Decode fills Owned only for a classic group. Encoding ignores Owned: when it
 	// writes the members' assignments, it generates consecutive partition numbers instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
@@ -154,8 +154,8 @@ func (s *assignmentCodec) addInternalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the name of the group's first topic, or "". Encode must name a topic for each assigned partition, but
-// a [GroupAssignment] only counts each member's partitions. So Encode puts all partitions into the first topic.
+// firstTopic returns the name of the group's first topic, or "". Encoding must name a topic for each assigned partition, but
+// a [GroupAssignment] only counts each member's partitions. So it puts all partitions into the first topic.
 func (s *assignmentCodec) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""

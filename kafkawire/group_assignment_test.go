@@ -118,7 +118,7 @@ func TestGroupAssignmentSummarySurvivesEncodeAndDecode(t *testing.T) {
 		groups := []DescribedGroup{{ProtocolType: "consumer", Members: make([]GroupMember, 2)}}
 		m := groupsResponse(key, v, describedGroups{Groups: groups})
 		groups[0].Assignment = want
-		body, err := m.Encode(nil, v)
+		body, err := encodeAny(m, nil, v)
 		require.NoError(t, err)
 		got := messageNamed(t, messageName(key, "Response")).new()
 		require.NoError(t, got.Decode(body, v))

@@ -37,11 +37,12 @@ type Request interface {
 	Decode(src []byte, v Version) error
 }
 
-// A Response is the body of a response. Its methods work like those of [Request].
+// A Response is the body of a response. Decode works like that of a [Request]. Only brokers, such as those of the tests
+// and the demo, write responses, and they use [EncodeResponse] or [AppendResponse].
 type Response interface {
 	APIKey() APIKey
-	Encode(dst []byte, v Version) ([]byte, error)
 	Decode(src []byte, v Version) error
+	fields(c *codec)
 }
 
 // sizeLength is the length, in bytes, of the size prefix that starts each frame.
@@ -58,14 +59,18 @@ func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 		return dst, c.err
 	}
 	w := writer{dst: dst}
-	w.int32(0) // a placeholder for the size, which appendBody fills in
+	w.int32(0) // a placeholder for the size, which withSize fills in
 	w.int16(int16(key))
 	w.int16(int16(h.Version))
 	w.int32(h.CorrelationID)
 	w.string(h.ClientID)
 	w.flexible = key.flexible(h.Version)
 	w.tags()
-	return appendBody(dst, w.dst, r, h.Version)
+	frame, err := r.Encode(w.dst, h.Version)
+	if err != nil {
+		return dst, err
+	}
+	return withSize(dst, frame)
 }
 
 // AppendResponse appends the whole frame of a response to dst: size, header and body. On error, it returns dst
@@ -77,29 +82,31 @@ func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 // KIP-511.
 func AppendResponse(dst []byte, correlationID int32, v Version, r Response) ([]byte, error) {
 	key := r.APIKey()
-	c := checker{message: "ResponseHeader", version: v}
-	c.requireSupported(key)
-	if c.err != nil {
-		return dst, c.err
-	}
 	w := writer{dst: dst, flexible: flexibleResponseHeader(key, v)}
-	w.int32(0) // a placeholder for the size, which appendBody fills in
+	w.int32(0) // a placeholder for the size, which withSize fills in
 	w.int32(correlationID)
 	w.tags()
-	return appendBody(dst, w.dst, r, v)
+	frame, err := EncodeResponse(w.dst, r, v)
+	if err != nil {
+		return dst, err
+	}
+	return withSize(dst, frame)
+}
+
+// EncodeResponse appends the body of r in version v to dst. It omits the fields that the version lacks, and writes
+// placeholders for the wire fields that r doesn't keep. On error, it returns dst unchanged.
+func EncodeResponse(dst []byte, r Response, v Version) ([]byte, error) {
+	c := encoder(dst, r.APIKey().String()+"Response", r.APIKey(), v)
+	return c.encode(func() { r.fields(&c) })
 }
 
 func flexibleResponseHeader(key APIKey, v Version) bool {
 	return key != APIKeyAPIVersions && key.flexible(v)
 }
 
-// appendBody completes a frame: it appends the body, and fills in the size prefix. dst is the caller's original buffer,
-// and frame is dst plus the size placeholder and the header. On error, appendBody returns dst.
-func appendBody(dst, frame []byte, r Request, v Version) ([]byte, error) {
-	frame, err := r.Encode(frame, v)
-	if err != nil {
-		return dst, err
-	}
+// withSize completes a frame by filling in its size prefix. dst is the caller's original buffer, and frame is dst plus the
+// size placeholder, the header and the body. On error, withSize returns dst.
+func withSize(dst, frame []byte) ([]byte, error) {
 	size, err := frameSize(len(frame) - len(dst) - sizeLength)
 	if err != nil {
 		return dst, err

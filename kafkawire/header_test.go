@@ -12,7 +12,7 @@ func TestFrameHeaderAndBodySurviveARoundTrip(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, body := sample(t, m, v)
 		if m.response {
-			frame, err := AppendResponse([]byte("before"), 7, v, filled)
+			frame, err := AppendResponse([]byte("before"), 7, v, filled.(Response))
 			require.NoError(t, err)
 			require.EqualValues(t, len(frame)-len("before")-4, frame[9], "the last byte of the size prefix")
 			id, got, err := DecodeResponseHeader(frame[len("before")+4:], m.key, v)
@@ -23,7 +23,7 @@ func TestFrameHeaderAndBodySurviveARoundTrip(t *testing.T) {
 		}
 
 		want := RequestHeader{Version: v, CorrelationID: -2, ClientID: "coordsvc"}
-		frame, err := AppendRequest([]byte("before"), want, filled)
+		frame, err := AppendRequest([]byte("before"), want, filled.(Request))
 		require.NoError(t, err)
 		require.EqualValues(t, len(frame)-len("before")-4, frame[9], "the last byte of the size prefix")
 		key, h, got, err := DecodeRequestHeader(frame[len("before")+4:])

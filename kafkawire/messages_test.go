@@ -8,55 +8,68 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// anyMessage is a [Request] or a [Response].
+type anyMessage interface {
+	APIKey() APIKey
+	Decode(src []byte, v Version) error
+}
+
+func encodeAny(m anyMessage, dst []byte, v Version) ([]byte, error) {
+	if request, ok := m.(Request); ok {
+		return request.Encode(dst, v)
+	}
+	return EncodeResponse(dst, m.(Response), v)
+}
+
 // A message describes one request or response type. The tests and fuzz targets loop over the table of all these types.
 type message struct {
 	name     string
 	key      APIKey
 	response bool
-	new      func() Request // returns an empty message; Request has the same methods as Response, so it covers both
+	new      func() anyMessage // returns an empty message
 }
 
 var messages = []message{
-	{"ApiVersionsRequest", APIKeyAPIVersions, false, func() Request { return new(APIVersionsRequest) }},
-	{"ApiVersionsResponse", APIKeyAPIVersions, true, func() Request { return new(APIVersionsResponse) }},
-	{"DescribeACLsRequest", APIKeyDescribeACLs, false, func() Request { return new(DescribeACLsRequest) }},
-	{"DescribeACLsResponse", APIKeyDescribeACLs, true, func() Request { return new(DescribeACLsResponse) }},
-	{"DescribeClusterRequest", APIKeyDescribeCluster, false, func() Request { return new(DescribeClusterRequest) }},
-	{"DescribeClusterResponse", APIKeyDescribeCluster, true, func() Request { return new(DescribeClusterResponse) }},
-	{"DescribeConfigsRequest", APIKeyDescribeConfigs, false, func() Request { return new(DescribeConfigsRequest) }},
-	{"DescribeConfigsResponse", APIKeyDescribeConfigs, true, func() Request { return new(DescribeConfigsResponse) }},
-	{"DescribeLogDirsRequest", APIKeyDescribeLogDirs, false, func() Request { return new(DescribeLogDirsRequest) }},
-	{"DescribeLogDirsResponse", APIKeyDescribeLogDirs, true, func() Request { return new(DescribeLogDirsResponse) }},
-	{"DescribeQuorumRequest", APIKeyDescribeQuorum, false, func() Request { return new(DescribeQuorumRequest) }},
-	{"DescribeQuorumResponse", APIKeyDescribeQuorum, true, func() Request { return new(DescribeQuorumResponse) }},
-	{"DescribeTransactionsRequest", APIKeyDescribeTransactions, false, func() Request { return new(DescribeTransactionsRequest) }},
-	{"DescribeTransactionsResponse", APIKeyDescribeTransactions, true, func() Request { return new(DescribeTransactionsResponse) }},
-	{"FindCoordinatorRequest", APIKeyFindCoordinator, false, func() Request { return new(FindCoordinatorRequest) }},
-	{"FindCoordinatorResponse", APIKeyFindCoordinator, true, func() Request { return new(FindCoordinatorResponse) }},
-	{"ListGroupsRequest", APIKeyListGroups, false, func() Request { return new(ListGroupsRequest) }},
-	{"ListGroupsResponse", APIKeyListGroups, true, func() Request { return new(ListGroupsResponse) }},
-	{"ListPartitionReassignmentsRequest", APIKeyListPartitionReassignments, false, func() Request { return new(ListPartitionReassignmentsRequest) }},
-	{"ListPartitionReassignmentsResponse", APIKeyListPartitionReassignments, true, func() Request { return new(ListPartitionReassignmentsResponse) }},
-	{"ListTransactionsRequest", APIKeyListTransactions, false, func() Request { return new(ListTransactionsRequest) }},
-	{"ListTransactionsResponse", APIKeyListTransactions, true, func() Request { return new(ListTransactionsResponse) }},
-	{"MetadataRequest", APIKeyMetadata, false, func() Request { return new(MetadataRequest) }},
-	{"MetadataResponse", APIKeyMetadata, true, func() Request { return new(MetadataResponse) }},
-	{"OffsetFetchRequest", APIKeyOffsetFetch, false, func() Request { return new(OffsetFetchRequest) }},
-	{"OffsetFetchResponse", APIKeyOffsetFetch, true, func() Request { return new(OffsetFetchResponse) }},
-	{"ReadShareGroupStateSummaryRequest", APIKeyReadShareGroupStateSummary, false, func() Request { return new(ReadShareGroupStateSummaryRequest) }},
-	{"ReadShareGroupStateSummaryResponse", APIKeyReadShareGroupStateSummary, true, func() Request { return new(ReadShareGroupStateSummaryResponse) }},
-	{"SaslAuthenticateRequest", APIKeySaslAuthenticate, false, func() Request { return new(SaslAuthenticateRequest) }},
-	{"SaslAuthenticateResponse", APIKeySaslAuthenticate, true, func() Request { return new(SaslAuthenticateResponse) }},
-	{"SaslHandshakeRequest", APIKeySaslHandshake, false, func() Request { return new(SaslHandshakeRequest) }},
-	{"SaslHandshakeResponse", APIKeySaslHandshake, true, func() Request { return new(SaslHandshakeResponse) }},
-	{"DescribeGroupsRequest", APIKeyDescribeGroups, false, func() Request { return new(DescribeGroupsRequest) }},
-	{"DescribeGroupsResponse", APIKeyDescribeGroups, true, func() Request { return new(DescribeGroupsResponse) }},
-	{"ConsumerGroupDescribeRequest", APIKeyConsumerGroupDescribe, false, func() Request { return new(ConsumerGroupDescribeRequest) }},
-	{"ConsumerGroupDescribeResponse", APIKeyConsumerGroupDescribe, true, func() Request { return new(ConsumerGroupDescribeResponse) }},
-	{"ShareGroupDescribeRequest", APIKeyShareGroupDescribe, false, func() Request { return new(ShareGroupDescribeRequest) }},
-	{"ShareGroupDescribeResponse", APIKeyShareGroupDescribe, true, func() Request { return new(ShareGroupDescribeResponse) }},
-	{"StreamsGroupDescribeRequest", APIKeyStreamsGroupDescribe, false, func() Request { return new(StreamsGroupDescribeRequest) }},
-	{"StreamsGroupDescribeResponse", APIKeyStreamsGroupDescribe, true, func() Request { return new(StreamsGroupDescribeResponse) }},
+	{"ApiVersionsRequest", APIKeyAPIVersions, false, func() anyMessage { return new(APIVersionsRequest) }},
+	{"ApiVersionsResponse", APIKeyAPIVersions, true, func() anyMessage { return new(APIVersionsResponse) }},
+	{"DescribeACLsRequest", APIKeyDescribeACLs, false, func() anyMessage { return new(DescribeACLsRequest) }},
+	{"DescribeACLsResponse", APIKeyDescribeACLs, true, func() anyMessage { return new(DescribeACLsResponse) }},
+	{"DescribeClusterRequest", APIKeyDescribeCluster, false, func() anyMessage { return new(DescribeClusterRequest) }},
+	{"DescribeClusterResponse", APIKeyDescribeCluster, true, func() anyMessage { return new(DescribeClusterResponse) }},
+	{"DescribeConfigsRequest", APIKeyDescribeConfigs, false, func() anyMessage { return new(DescribeConfigsRequest) }},
+	{"DescribeConfigsResponse", APIKeyDescribeConfigs, true, func() anyMessage { return new(DescribeConfigsResponse) }},
+	{"DescribeLogDirsRequest", APIKeyDescribeLogDirs, false, func() anyMessage { return new(DescribeLogDirsRequest) }},
+	{"DescribeLogDirsResponse", APIKeyDescribeLogDirs, true, func() anyMessage { return new(DescribeLogDirsResponse) }},
+	{"DescribeQuorumRequest", APIKeyDescribeQuorum, false, func() anyMessage { return new(DescribeQuorumRequest) }},
+	{"DescribeQuorumResponse", APIKeyDescribeQuorum, true, func() anyMessage { return new(DescribeQuorumResponse) }},
+	{"DescribeTransactionsRequest", APIKeyDescribeTransactions, false, func() anyMessage { return new(DescribeTransactionsRequest) }},
+	{"DescribeTransactionsResponse", APIKeyDescribeTransactions, true, func() anyMessage { return new(DescribeTransactionsResponse) }},
+	{"FindCoordinatorRequest", APIKeyFindCoordinator, false, func() anyMessage { return new(FindCoordinatorRequest) }},
+	{"FindCoordinatorResponse", APIKeyFindCoordinator, true, func() anyMessage { return new(FindCoordinatorResponse) }},
+	{"ListGroupsRequest", APIKeyListGroups, false, func() anyMessage { return new(ListGroupsRequest) }},
+	{"ListGroupsResponse", APIKeyListGroups, true, func() anyMessage { return new(ListGroupsResponse) }},
+	{"ListPartitionReassignmentsRequest", APIKeyListPartitionReassignments, false, func() anyMessage { return new(ListPartitionReassignmentsRequest) }},
+	{"ListPartitionReassignmentsResponse", APIKeyListPartitionReassignments, true, func() anyMessage { return new(ListPartitionReassignmentsResponse) }},
+	{"ListTransactionsRequest", APIKeyListTransactions, false, func() anyMessage { return new(ListTransactionsRequest) }},
+	{"ListTransactionsResponse", APIKeyListTransactions, true, func() anyMessage { return new(ListTransactionsResponse) }},
+	{"MetadataRequest", APIKeyMetadata, false, func() anyMessage { return new(MetadataRequest) }},
+	{"MetadataResponse", APIKeyMetadata, true, func() anyMessage { return new(MetadataResponse) }},
+	{"OffsetFetchRequest", APIKeyOffsetFetch, false, func() anyMessage { return new(OffsetFetchRequest) }},
+	{"OffsetFetchResponse", APIKeyOffsetFetch, true, func() anyMessage { return new(OffsetFetchResponse) }},
+	{"ReadShareGroupStateSummaryRequest", APIKeyReadShareGroupStateSummary, false, func() anyMessage { return new(ReadShareGroupStateSummaryRequest) }},
+	{"ReadShareGroupStateSummaryResponse", APIKeyReadShareGroupStateSummary, true, func() anyMessage { return new(ReadShareGroupStateSummaryResponse) }},
+	{"SaslAuthenticateRequest", APIKeySaslAuthenticate, false, func() anyMessage { return new(SaslAuthenticateRequest) }},
+	{"SaslAuthenticateResponse", APIKeySaslAuthenticate, true, func() anyMessage { return new(SaslAuthenticateResponse) }},
+	{"SaslHandshakeRequest", APIKeySaslHandshake, false, func() anyMessage { return new(SaslHandshakeRequest) }},
+	{"SaslHandshakeResponse", APIKeySaslHandshake, true, func() anyMessage { return new(SaslHandshakeResponse) }},
+	{"DescribeGroupsRequest", APIKeyDescribeGroups, false, func() anyMessage { return new(DescribeGroupsRequest) }},
+	{"DescribeGroupsResponse", APIKeyDescribeGroups, true, func() anyMessage { return new(DescribeGroupsResponse) }},
+	{"ConsumerGroupDescribeRequest", APIKeyConsumerGroupDescribe, false, func() anyMessage { return new(ConsumerGroupDescribeRequest) }},
+	{"ConsumerGroupDescribeResponse", APIKeyConsumerGroupDescribe, true, func() anyMessage { return new(ConsumerGroupDescribeResponse) }},
+	{"ShareGroupDescribeRequest", APIKeyShareGroupDescribe, false, func() anyMessage { return new(ShareGroupDescribeRequest) }},
+	{"ShareGroupDescribeResponse", APIKeyShareGroupDescribe, true, func() anyMessage { return new(ShareGroupDescribeResponse) }},
+	{"StreamsGroupDescribeRequest", APIKeyStreamsGroupDescribe, false, func() anyMessage { return new(StreamsGroupDescribeRequest) }},
+	{"StreamsGroupDescribeResponse", APIKeyStreamsGroupDescribe, true, func() anyMessage { return new(StreamsGroupDescribeResponse) }},
 }
 
 func messageNamed(t testing.TB, name string) message {
@@ -84,16 +97,16 @@ func TestEveryMessageReturnsItsAPIKey(t *testing.T) {
 }
 
 // sample returns a message of m's type that is filled with example values for version v, and that message's encoding.
-func sample(t testing.TB, m message, v Version) (Request, []byte) {
+func sample(t testing.TB, m message, v Version) (anyMessage, []byte) {
 	t.Helper()
 	filled := samples[m.name](v)
-	encoded, err := filled.Encode(nil, v)
+	encoded, err := encodeAny(filled, nil, v)
 	require.NoError(t, err)
 	return filled, encoded
 }
 
-var samples = map[string]func(v Version) Request{
-	"ApiVersionsRequest": func(v Version) Request {
+var samples = map[string]func(v Version) anyMessage{
+	"ApiVersionsRequest": func(v Version) anyMessage {
 		m := &APIVersionsRequest{NodeID: NoNode}
 		if v >= 3 {
 			m.ClientSoftwareName, m.ClientSoftwareVersion = "coordsvc", "1.0.0"
@@ -104,38 +117,38 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"ApiVersionsResponse": func(v Version) Request {
+	"ApiVersionsResponse": func(v Version) anyMessage {
 		m := &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyFindCoordinator, 0, 6}, {APIKeyAPIVersions, 0, 4}}}
 		if v >= 1 {
 			m.ThrottleMillis = 25
 		}
 		return m
 	},
-	"DescribeACLsRequest": func(Version) Request { return new(DescribeACLsRequest) },
-	"DescribeACLsResponse": func(Version) Request {
+	"DescribeACLsRequest": func(Version) anyMessage { return new(DescribeACLsRequest) },
+	"DescribeACLsResponse": func(Version) anyMessage {
 		return &DescribeACLsResponse{ThrottleMillis: 25, ErrorCode: ErrSecurityDisabled, ErrorMessage: "No Authorizer is configured"}
 	},
-	"DescribeClusterRequest": func(Version) Request { return new(DescribeClusterRequest) },
-	"DescribeClusterResponse": func(v Version) Request {
+	"DescribeClusterRequest": func(Version) anyMessage { return new(DescribeClusterRequest) },
+	"DescribeClusterResponse": func(v Version) anyMessage {
 		m := &DescribeClusterResponse{ThrottleMillis: 25, ErrorCode: ErrInvalidRequest, ErrorMessage: "no", ClusterID: "nT3i4OXyR0mr0my1RZx9pQ",
 			Brokers: []ClusterBroker{{MetadataBroker: MetadataBroker{NodeID: 1, Host: "b1", Port: 9092, Rack: "r1"}}, {}}}
 		m.Brokers[0].Fenced = v >= 2
 		return m
 	},
-	"DescribeConfigsRequest": func(Version) Request {
+	"DescribeConfigsRequest": func(Version) anyMessage {
 		return &DescribeConfigsRequest{Resources: []ConfigResource{
 			{ConfigResourceBroker, "2", []string{"offsets.topic.replication.factor"}},
 			{ConfigResourceTopic, "__consumer_offsets", []string{"min.insync.replicas", "unclean.leader.election.enable"}},
 		}}
 	},
-	"DescribeConfigsResponse": func(Version) Request {
+	"DescribeConfigsResponse": func(Version) anyMessage {
 		return &DescribeConfigsResponse{ThrottleMillis: 25, Resources: []DescribedConfigs{
 			{ErrorCode: ErrTopicAuthorizationFailed, ErrorMessage: "no", Type: ConfigResourceTopic, Name: "orders"},
 			{Type: ConfigResourceBroker, Name: "2", Settings: []ConfigSetting{{"offsets.topic.replication.factor", "3", true}, {"ssl.key.password", "", false}}},
 		}}
 	},
-	"DescribeLogDirsRequest": func(Version) Request { return new(DescribeLogDirsRequest) },
-	"DescribeLogDirsResponse": func(v Version) Request {
+	"DescribeLogDirsRequest": func(Version) anyMessage { return new(DescribeLogDirsRequest) },
+	"DescribeLogDirsResponse": func(v Version) anyMessage {
 		m := &DescribeLogDirsResponse{ThrottleMillis: 25, Dirs: []LogDir{
 			{Path: "/data/1", Topics: []LogDirTopic{{"orders", []int32{0, 7}}, {Name: "empty"}}},
 			{ErrorCode: ErrUnknownServerError, Path: "/data/2"},
@@ -145,24 +158,24 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"DescribeQuorumRequest":  func(Version) Request { return new(DescribeQuorumRequest) },
-	"DescribeQuorumResponse": func(v Version) Request { return sampleQuorum(v) },
-	"ReadShareGroupStateSummaryRequest": func(Version) Request {
+	"DescribeQuorumRequest":  func(Version) anyMessage { return new(DescribeQuorumRequest) },
+	"DescribeQuorumResponse": func(v Version) anyMessage { return sampleQuorum(v) },
+	"ReadShareGroupStateSummaryRequest": func(Version) anyMessage {
 		return &ReadShareGroupStateSummaryRequest{GroupID: "billing", TopicID: [16]byte{1, 15: 2}, Partitions: []int32{3, 40}}
 	},
-	"ReadShareGroupStateSummaryResponse": func(Version) Request {
+	"ReadShareGroupStateSummaryResponse": func(Version) anyMessage {
 		return &ReadShareGroupStateSummaryResponse{TopicID: [16]byte{1, 15: 2}, Partitions: []ShareStateSummary{{40, ErrNotCoordinator}, {3, ErrNone}}}
 	},
-	"DescribeTransactionsRequest": func(Version) Request {
+	"DescribeTransactionsRequest": func(Version) anyMessage {
 		return &DescribeTransactionsRequest{TransactionalIDs: []string{"billing", ""}}
 	},
-	"DescribeTransactionsResponse": func(Version) Request {
+	"DescribeTransactionsResponse": func(Version) anyMessage {
 		return &DescribeTransactionsResponse{ThrottleMillis: 25, Transactions: []DescribedTransaction{
 			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000, TimeoutMillis: 60_000, Topics: []string{"orders"}},
 			{ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
 		}}
 	},
-	"FindCoordinatorRequest": func(v Version) Request {
+	"FindCoordinatorRequest": func(v Version) anyMessage {
 		m := &FindCoordinatorRequest{Keys: []string{"orders"}}
 		if v >= 1 {
 			m.KeyType = KeyTypeTransaction
@@ -172,7 +185,7 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"FindCoordinatorResponse": func(v Version) Request {
+	"FindCoordinatorResponse": func(v Version) anyMessage {
 		m := &FindCoordinatorResponse{Coordinators: []Coordinator{{NodeID: 1, Host: "b1", Port: 9092}}}
 		if v >= 1 {
 			m.ThrottleMillis = 25
@@ -184,14 +197,14 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"ListGroupsRequest": func(v Version) Request {
+	"ListGroupsRequest": func(v Version) anyMessage {
 		m := new(ListGroupsRequest)
 		if v >= 4 {
 			m.States = []string{"Stable", "Empty"}
 		}
 		return m
 	},
-	"ListGroupsResponse": func(v Version) Request {
+	"ListGroupsResponse": func(v Version) anyMessage {
 		m := &ListGroupsResponse{ErrorCode: ErrCoordinatorLoadInProgress, Groups: []ListedGroup{{ID: "orders", ProtocolType: "consumer"}, {ID: "gruppe-ä"}}}
 		if v >= 1 {
 			m.ThrottleMillis = 25
@@ -204,24 +217,24 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"ListPartitionReassignmentsRequest": func(Version) Request { return &ListPartitionReassignmentsRequest{TimeoutMillis: 5000} },
-	"ListPartitionReassignmentsResponse": func(Version) Request {
+	"ListPartitionReassignmentsRequest": func(Version) anyMessage { return &ListPartitionReassignmentsRequest{TimeoutMillis: 5000} },
+	"ListPartitionReassignmentsResponse": func(Version) anyMessage {
 		return &ListPartitionReassignmentsResponse{ThrottleMillis: 25, ErrorCode: ErrNotController, ErrorMessage: "no", Topics: []ReassignedTopic{
 			{"orders", []Reassignment{{7, []int32{3, 1, 2}, []int32{3}, []int32{2}}, {Partition: 8}}}, {Name: "empty"},
 		}}
 	},
-	"ListTransactionsRequest": func(Version) Request { return new(ListTransactionsRequest) },
-	"ListTransactionsResponse": func(Version) Request {
+	"ListTransactionsRequest": func(Version) anyMessage { return new(ListTransactionsRequest) },
+	"ListTransactionsResponse": func(Version) anyMessage {
 		return &ListTransactionsResponse{ThrottleMillis: 25, ErrorCode: ErrCoordinatorLoadInProgress, Transactions: []ListedTransaction{{"billing", "Ongoing"}, {"", "Empty"}}}
 	},
-	"MetadataRequest": func(v Version) Request {
+	"MetadataRequest": func(v Version) anyMessage {
 		return &MetadataRequest{Topics: []string{"__consumer_offsets", "orders"}, AllowAutoTopicCreation: v < 4, ClusterOperations: v >= 8 && v <= 10}
 	},
-	"MetadataResponse": func(v Version) Request { return sampleMetadata(v) },
-	"OffsetFetchRequest": func(v Version) Request {
+	"MetadataResponse": func(v Version) anyMessage { return sampleMetadata(v) },
+	"OffsetFetchRequest": func(v Version) anyMessage {
 		return &OffsetFetchRequest{GroupID: "orders", Topics: []OffsetFetchTopic{{"sales", []int32{0, 2}}}, RequireStable: v >= 7}
 	},
-	"OffsetFetchResponse": func(v Version) Request {
+	"OffsetFetchResponse": func(v Version) anyMessage {
 		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator, Topics: []FetchedTopic{{"sales", []FetchedOffset{{2, ErrUnstableOffsetCommit, -1}}}}}
 		if v >= 3 {
 			m.ThrottleMillis = 25
@@ -231,28 +244,28 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
-	"SaslAuthenticateRequest": func(Version) Request {
+	"SaslAuthenticateRequest": func(Version) anyMessage {
 		return &SaslAuthenticateRequest{AuthBytes: []byte("\x00alice\x00secret")}
 	},
-	"SaslAuthenticateResponse": func(v Version) Request {
+	"SaslAuthenticateResponse": func(v Version) anyMessage {
 		m := &SaslAuthenticateResponse{ErrorCode: ErrSaslAuthenticationFailed, ErrorMessage: "no", AuthBytes: []byte("e=other-error")}
 		if v >= 1 {
 			m.SessionLifetimeMillis = 3_600_000
 		}
 		return m
 	},
-	"SaslHandshakeRequest": func(Version) Request { return &SaslHandshakeRequest{Mechanism: "SCRAM-SHA-256"} },
-	"SaslHandshakeResponse": func(Version) Request {
+	"SaslHandshakeRequest": func(Version) anyMessage { return &SaslHandshakeRequest{Mechanism: "SCRAM-SHA-256"} },
+	"SaslHandshakeResponse": func(Version) anyMessage {
 		return &SaslHandshakeResponse{ErrorCode: ErrUnsupportedSaslMechanism, Mechanisms: []string{"PLAIN", "OAUTHBEARER"}}
 	},
-	"DescribeGroupsRequest":         func(Version) Request { return &DescribeGroupsRequest{GroupIDs: []string{"orders", ""}} },
-	"DescribeGroupsResponse":        func(v Version) Request { return sampleGroups(APIKeyDescribeGroups, v) },
-	"ConsumerGroupDescribeRequest":  func(Version) Request { return &ConsumerGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
-	"ConsumerGroupDescribeResponse": func(v Version) Request { return sampleGroups(APIKeyConsumerGroupDescribe, v) },
-	"ShareGroupDescribeRequest":     func(Version) Request { return &ShareGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
-	"ShareGroupDescribeResponse":    func(v Version) Request { return sampleGroups(APIKeyShareGroupDescribe, v) },
-	"StreamsGroupDescribeRequest":   func(Version) Request { return &StreamsGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
-	"StreamsGroupDescribeResponse":  func(v Version) Request { return sampleGroups(APIKeyStreamsGroupDescribe, v) },
+	"DescribeGroupsRequest":         func(Version) anyMessage { return &DescribeGroupsRequest{GroupIDs: []string{"orders", ""}} },
+	"DescribeGroupsResponse":        func(v Version) anyMessage { return sampleGroups(APIKeyDescribeGroups, v) },
+	"ConsumerGroupDescribeRequest":  func(Version) anyMessage { return &ConsumerGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"ConsumerGroupDescribeResponse": func(v Version) anyMessage { return sampleGroups(APIKeyConsumerGroupDescribe, v) },
+	"ShareGroupDescribeRequest":     func(Version) anyMessage { return &ShareGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"ShareGroupDescribeResponse":    func(v Version) anyMessage { return sampleGroups(APIKeyShareGroupDescribe, v) },
+	"StreamsGroupDescribeRequest":   func(Version) anyMessage { return &StreamsGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"StreamsGroupDescribeResponse":  func(v Version) anyMessage { return sampleGroups(APIKeyStreamsGroupDescribe, v) },
 }
 
 func sampleQuorum(v Version) *DescribeQuorumResponse {
@@ -330,7 +343,7 @@ func TestEveryMessageSurvivesEncodeAndDecode(t *testing.T) {
 func TestEncodeAppendsToTheGivenBuffer(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, encoded := sample(t, m, v)
-		got, err := filled.Encode([]byte("before"), v)
+		got, err := encodeAny(filled, []byte("before"), v)
 		require.NoError(t, err)
 		require.Equal(t, append([]byte("before"), encoded...), got)
 	})
@@ -380,7 +393,7 @@ func TestEncodeAndDecodeRejectUnsupportedVersions(t *testing.T) {
 		for _, v := range []Version{-1, Supported(m.key).Max + 1, 32767, -32768} {
 			filled, encoded := sample(t, m, Supported(m.key).Min)
 			dst := []byte("before")
-			got, err := filled.Encode(dst, v)
+			got, err := encodeAny(filled, dst, v)
 			require.ErrorIs(t, err, ErrVersion, m.name)
 			require.Equal(t, []byte("before"), got, m.name)
 			require.ErrorIs(t, filled.Decode(encoded, v), ErrVersion, m.name)

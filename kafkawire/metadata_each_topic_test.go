@@ -11,7 +11,7 @@ func TestDecodingMetadataTopicByTopicMatchesDecodingItAllAtOnce(t *testing.T) {
 		{Name: "orders", Partitions: []MetadataPartition{{Leader: 1, LeaderEpoch: -1, Replicas: []int32{1, 2}, ISR: []int32{1}}}}, {Name: "empty"},
 	}}
 	for v := range Supported(APIKeyMetadata).Max + 1 {
-		body, err := sent.Encode(nil, v)
+		body, err := EncodeResponse(nil, &sent, v)
 		require.NoError(t, err)
 		var whole, each MetadataResponse
 		require.NoError(t, whole.Decode(body, v))

@@ -13,7 +13,7 @@ package kafkawire
 // Source: SaslAuthenticateResponse.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateResponse struct {
 	ErrorCode ErrorCode
-	// ErrorMessage is free text from the broker or its plugins. Decode turns null into "", and Encode never writes null.
+	// ErrorMessage is free text from the broker or its plugins. Decode turns null into "", and encoding never writes null.
 	ErrorMessage string
 	AuthBytes    []byte
 	// SessionLifetimeMillis is the time after which the client must authenticate again, or 0 if the
@@ -31,12 +31,6 @@ func (m *SaslAuthenticateResponse) fields(c *codec) {
 	if c.version >= 1 {
 		c.int64("SessionLifetimeMs", &m.SessionLifetimeMillis)
 	}
-}
-
-// Encode implements [Response]. It appends the body in version v to dst.
-func (m *SaslAuthenticateResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := encoder(dst, "SaslAuthenticateResponse", m.APIKey(), v)
-	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode implements [Response]. It fills m from src, a body in version v. It accepts null for AuthBytes, so that the

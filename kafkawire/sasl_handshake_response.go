@@ -22,12 +22,6 @@ func (m *SaslHandshakeResponse) fields(c *codec) {
 	c.lenientStrings("Mechanisms", &m.Mechanisms)
 }
 
-// Encode implements [Response]. It appends the body in version v to dst.
-func (m *SaslHandshakeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := encoder(dst, "SaslHandshakeResponse", m.APIKey(), v)
-	return c.encode(func() { m.fields(&c) })
-}
-
 // Decode implements [Response]. It fills m from src, a body in version v. It accepts null for Mechanisms, because
 // rejecting the response would hide its error code from the caller.
 func (m *SaslHandshakeResponse) Decode(src []byte, v Version) error {

@@ -44,13 +44,6 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 	})
 }
 
-// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
-// writes placeholder values for the wire fields that [DescribedGroup] doesn't keep.
-func (m *ShareGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := encoder(dst, "ShareGroupDescribeResponse", m.APIKey(), v)
-	return c.encode(func() { m.fields(&c) })
-}
-
 // Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ShareGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ShareGroupDescribeResponse", m.APIKey(), v)

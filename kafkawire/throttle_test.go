@@ -13,7 +13,10 @@ import (
 // versions make the client wait.
 func TestClientSideThrottlingAppliesToTheSameAPIVersionsAsInFranzGo(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
-		ours := m.new()
+		if !m.response {
+			return
+		}
+		ours := m.new().(Response)
 		field := reflect.ValueOf(ours).Elem().FieldByName("ThrottleMillis")
 		if !field.IsValid() {
 			require.Zero(t, Throttle(ours, v))

@@ -276,7 +276,7 @@ func TestRecordedResponsesDecodeToTheKnownClusterState(t *testing.T) {
 		name := fmt.Sprintf("%s %s v%d", x.Broker, x.API, x.Version)
 		key, h, body, err := DecodeRequestHeader(x.Request[sizeLength:])
 		require.NoError(t, err, name)
-		request := messageNamed(t, messageName(key, "Request")).new()
+		request := messageNamed(t, messageName(key, "Request")).new().(Request)
 		require.NoError(t, request.Decode(body, h.Version), name)
 		again, err := AppendRequest(nil, h, request)
 		require.NoError(t, err, name)
@@ -289,7 +289,7 @@ func TestRecordedResponsesDecodeToTheKnownClusterState(t *testing.T) {
 		answered++
 		_, body, err = DecodeResponseHeader(x.Response[sizeLength:], key, x.Version)
 		require.NoError(t, err, name)
-		response := messageNamed(t, messageName(key, "Response")).new()
+		response := messageNamed(t, messageName(key, "Response")).new().(Response)
 		require.NoError(t, response.Decode(body, x.Version), name)
 		checkCluster(t, response, x.Version, name)
 	}

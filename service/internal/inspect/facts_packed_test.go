@@ -39,7 +39,7 @@ func TestMemorySavingMetadataDecoderReturnsTheSameTopicsAsTheRegularOne(t *testi
 	sent.Topics[internal].Name = "__consumer_offsets"
 
 	for v := range kafkawire.Supported(kafkawire.APIKeyMetadata).Max + 1 {
-		body, err := sent.Encode(nil, v)
+		body, err := kafkawire.EncodeResponse(nil, &sent, v)
 		require.NoError(t, err)
 		var whole kafkawire.MetadataResponse
 		require.NoError(t, whole.Decode(body, v))
@@ -72,7 +72,7 @@ func TestDecodingMetadataIntoTheCompactFormAllocatesLittle(t *testing.T) {
 			partition := kafkawire.MetadataPartition{Replicas: []int32{1}, ISR: []int32{1}}
 			topic := kafkawire.MetadataTopic{Name: fmt.Sprintf("%0*d", nameLength, 0), Partitions: []kafkawire.MetadataPartition{partition}}
 			sent := kafkawire.MetadataResponse{Topics: slices.Repeat([]kafkawire.MetadataTopic{topic}, 20_000)}
-			body, err := sent.Encode(nil, v)
+			body, err := kafkawire.EncodeResponse(nil, &sent, v)
 			require.NoError(t, err)
 
 			var got allTopics
