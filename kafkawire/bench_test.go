@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Only the brokers of the tests and the demo encode responses, so a response may allocate its codec and its name.
-func TestEncodingIntoALargeEnoughBufferAllocatesNothingForARequest(t *testing.T) {
+// Only the brokers of the tests and the demo encode responses, so encoding a response may allocate twice.
+func TestEncodingARequestIntoALargeEnoughBufferAllocatesNothing(t *testing.T) {
 	buffer := make([]byte, 0, 1<<20)
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, _ := sample(t, m, v)

@@ -52,9 +52,10 @@ package kafkawire
 // array is encoded as a uvarint with the value length+1.
 //
 // Most messages encode and decode their body in one method, named fields. It calls the codec once for each
-// field (see codec.go and codec_*.go). The headers and FindCoordinator are exceptions. Every lookup uses
-// them, so they are written by hand for speed. To add a version of FindCoordinator, edit the request's check(),
-// Encode() and Decode(), and the response's fields() and decode(), wherever the steps below say fields().
+// field (see codec.go and codec_*.go). The headers, the FindCoordinator request and the decoder of its
+// response are exceptions. Every lookup uses them, so they are written by hand for speed. To add a version of
+// FindCoordinator, edit the request's check(), Encode() and Decode(), and the response's fields() and decode(),
+// wherever the steps below say fields().
 //
 // To add a version of a message:
 // 1. Raise its version range in the table of api.go, and set its first flexible version if it gets one
@@ -73,7 +74,7 @@ package kafkawire
 // 1. Add an APIKey<name> constant and a row in the table of api.go
 // 2. Write <name>_request.go and <name>_response.go, each with a [Request] or
 //    [Response] whose doc comment names versions, layout, headers and source.
-//    Give it a method named fields, and the same other methods as the messages of SaslHandshake.
+//    Give it a method named fields, and copy the other methods from the SaslHandshake messages.
 //    If the response has a throttle time, embed ThrottleTime
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
 //    line for each message to fuzz_test.go. Then follow steps 3 and 4 of "To add a version of a message"

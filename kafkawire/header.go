@@ -37,8 +37,8 @@ type Request interface {
 	Decode(src []byte, v Version) error
 }
 
-// A Response is the body of a response. Decode works like that of a [Request]. Only brokers, such as those of the tests
-// and the demo, write responses, and they use [EncodeResponse] or [AppendResponse].
+// A Response is the body of a response. Its Decode method works like that of [Request]. Only brokers, such as those of
+// the tests and the demo, write responses, and they use [EncodeResponse] or [AppendResponse].
 type Response interface {
 	APIKey() APIKey
 	Decode(src []byte, v Version) error

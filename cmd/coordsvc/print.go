@@ -142,7 +142,7 @@ func warnOnce(w io.Writer) func(string) {
 
 // printList prints a response in the format that -o selects. The first callback returns the lines for "-o name", and the
 // second prints the output for "-o table". For these two, it first turns the suggestions in resp's texts into flags.
-// The callback needn't check its writes, because the buffer keeps the first error and printList reports it.
+// The table callback needn't check its writes, because the buffer keeps the first error and printList reports it.
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer)) error {
 	if format != "json" {
 		suggestions.Reword(resp, wordsFor)

@@ -23,6 +23,6 @@ func SettingsJSON(entries []config.Entry) []byte {
 	encoder := json.NewEncoder(&text)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(rows) // strings always encode, and the buffer takes every write
+	_ = encoder.Encode(rows) // can't fail, because the rows hold only strings and the writer is a buffer
 	return text.Bytes()
 }

@@ -21,6 +21,7 @@ type TLS struct {
 	// CertFile contains the certificate and any intermediate certificates, and KeyFile contains the private key.
 	CertFile, KeyFile string
 	// ClientCAFile contains the CAs for client certificates. If it is set, every client must present a certificate.
+	// It needs Enabled, which package config has checked.
 	ClientCAFile string
 }
 
