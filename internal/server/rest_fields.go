@@ -198,7 +198,7 @@ func enumValue(field protoreflect.FieldDescriptor, text string) (string, error) 
 
 // enumNamed returns the enum value with this name in any letter case, or nil.
 func enumNamed(field protoreflect.FieldDescriptor, name string) protoreflect.EnumValueDescriptor {
-	return field.Enum().Values().ByName(protoreflect.Name(strings.ToUpper(name)))
+	return field.Enum().Values().ByName(protoreflect.Name(upperASCII(name)))
 }
 
 func refuseEnum(field protoreflect.FieldDescriptor, text string) error {
@@ -214,4 +214,14 @@ func enumNames(field protoreflect.FieldDescriptor) []string {
 		}
 	}
 	return names
+}
+
+// upperASCII converts only ASCII letters to upper case. strings.ToUpper would also turn the dotless ı into I.
+func upperASCII(s string) string {
+	return strings.Map(func(r rune) rune {
+		if 'a' <= r && r <= 'z' {
+			return r - 'a' + 'A'
+		}
+		return r
+	}, s)
 }
