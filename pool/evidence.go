@@ -82,6 +82,7 @@ func (c *Cluster) judge() {
 		}
 	}
 	c.doubted = doubted
+	c.settleClaims()
 }
 
 // judgeAddress judges b's connections. An address is as good as its freshest connection, and lends no other. The caller

@@ -24,6 +24,7 @@ type Cluster struct {
 	standsStill     atomic.Bool                      // the result of StandsStill; written under mu
 	bootstrapCheck  atomic.Pointer[task]             // the work of CheckBootstrap, or nil until it begins; written under mu
 	advertisedCheck atomic.Pointer[task]             // the work of checkAdvertised; written before bootstrapCheck
+	suspectsLag     atomic.Bool                      // the result of SuspectsLag; written under mu
 	lastList        atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
 	noIDsUntil      atomicOf[instant]                // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil  atomicOf[instant]                // until when not to ask any broker for its id, see IDsPaused
@@ -66,9 +67,10 @@ type Cluster struct {
 
 	pingAllAt   instant // when something last gave reason to ping all brokers at once, such as a silent connection
 	frontier    frontier
-	lister      *conn // the connection with the newest broker list, or nil
-	doubted     int   // the number of connections to addresses that are behind or outdated
-	isSearching bool  // a search of evidence_search.go is running
+	lister      *conn    // the connection with the newest broker list, or nil
+	doubted     int      // the number of connections to addresses that are behind or outdated
+	isSearching bool     // a search of evidence_search.go is running
+	claims      []*claim // the offsets that the first check has heard before a login
 
 	addressChangedAt instant // when a bootstrap address last began to lead to a cluster, except in its first sighting
 

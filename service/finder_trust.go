@@ -2,9 +2,11 @@ package service
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -15,7 +17,7 @@ import (
 // checks its own broker, see [batch.received].
 func (f *Finder) findTrusted(ctx context.Context, p *pending, keys []string) ([]Result, error) {
 	find := f.byPartition.find // calls findEach for the keys that must be sent
-	if !f.cluster.IsChecked() || !f.hasFound.Load() {
+	if !f.cluster.IsChecked() || f.cluster.SuspectsLag() || !f.hasFound.Load() {
 		find = f.findFirst
 	}
 	results, err := find(ctx, p, keys)
@@ -47,17 +49,78 @@ func (f *Finder) findFirst(ctx context.Context, p *pending, keys []string) ([]Re
 	}
 	f.cluster.CheckBootstrap(waiting)
 	f.cluster.CheckOffsets(waiting)
-	return f.repeatDoubted(ctx, p, results, began)
+
+	hasCoordinator := slices.ContainsFunc(results, func(r Result) bool { return r.Err == nil })
+	if !hasCoordinator {
+		return results, nil
+	}
+	lag, err := f.confirmLag(ctx, began)
+	switch {
+	case err != nil:
+		return nil, err
+	case lag != nil && !lag.IsConfirmed:
+		return failCoordinators(results, lagFailure(lag)), nil
+	default:
+		return f.repeatDoubted(ctx, p, results, began, lag)
+	}
+}
+
+// confirmLag is like [pool.Cluster.ConfirmLag], and may use all of the call's time. The error concerns the whole call.
+func (f *Finder) confirmLag(ctx context.Context, since time.Time) (*pool.Lag, error) {
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(f.batchCtx, cancel)()
+	if deadline, ok := ctx.Deadline(); ok { // a [waits.Limit] doesn't end at its deadline
+		waiting, cancel = context.WithDeadline(waiting, deadline)
+		defer cancel()
+	}
+
+	lag := f.cluster.ConfirmLag(waiting, since)
+	switch {
+	case lag != nil && f.batchCtx.Err() != nil:
+		return nil, ErrFinderClosed
+	case lag != nil && errors.Is(ctx.Err(), context.Canceled):
+		return nil, ctx.Err()
+	default:
+		return lag, nil
+	}
+}
+
+// failCoordinators replaces each coordinator in results with the error e.
+func failCoordinators(results []Result, e *LookupError) []Result {
+	for i, r := range results {
+		if r.Err == nil {
+			results[i] = Result{Key: r.Key, Err: e}
+		}
+	}
+	return results
+}
+
+// lagFailure returns the error of a key that only a broker with outdated metadata has answered before the deadline.
+func lagFailure(lag *pool.Lag) *LookupError {
+	detail := "the broker at " + lag.Ahead + " reports newer metadata than the one at " + lag.Behind + ", but the call ran out of time before it could ask there"
+	if lag.TimedOut != "" {
+		detail += " (" + lag.TimedOut + ")"
+	}
+	e := Failure(ReasonMetadataOutdated, detail)
+	e.Advise(suggest.Say("retry with ", suggest.Timeout, "; if the error persists, check the logs of both brokers"))
+	return e
 }
 
 // repeatDoubted asks again for the coordinators that came from a connection that has turned out to be behind. The pool
 // now lends a connection that is ahead, so this costs one round trip, even if the brokers were only an idle record apart.
-func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result, since time.Time) ([]Result, error) {
+// lag is a confirmed lag, or nil.
+func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result, since time.Time, lag *pool.Lag) ([]Result, error) {
 	usedAllTime := slices.ContainsFunc(results, func(r Result) bool { return r.Err != nil && r.Err.Retriable })
 	if usedAllTime { // a repeat would fail, so it is only for brokers that still haven't caught up
 		since = time.Now()
 	}
 	doubted := f.cluster.DoubtedSince(since)
+	var tooLate *LookupError
+	if lag != nil {
+		doubted = append(doubted, lag.Behind)
+		tooLate = lagFailure(lag)
+	}
 
 	var keys []string
 	var places []int
@@ -73,6 +136,10 @@ func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result
 
 	repeated, err := f.byPartition.find(ctx, p, keys)
 	for i, r := range repeated {
+		hasTimedOut := r.Err != nil && r.Err.Reason == ReasonDeadlineExceeded
+		if hasTimedOut && tooLate != nil {
+			r = Result{Key: r.Key, Err: tooLate}
+		}
 		results[places[i]] = r
 	}
 	return results, err

@@ -11,6 +11,7 @@
 //	world_test.go       the clusters and the network together, and their history
 //	process_test.go     one coordsvc process, and the results of its calls
 //	trial_test.go       runs one seed
+//	slow_start_test.go  a new process with slow logins and short deadlines
 //	situation_test.go   what a process can reach at the end
 //	properties_test.go  what is checked
 //	limits_test.go      the exceptions, where no client can do better
@@ -23,6 +24,8 @@
 //   - No first lookup of a new process names an old coordinator if one of its connections has shown that the broker is
 //     behind. With KRaft and discovery, none does if a healthy broker is advertised and can be reached. A new process
 //     starts after each event.
+//   - With slow logins and a short deadline, a first lookup fails rather than name an old coordinator, if its broker stood
+//     far below an offset that another had reported. It doesn't fail without that evidence, and neither do later lookups.
 //   - While a healthy broker of the only cluster can be reached, no lookup fails for good. A broker whose offset grows is
 //     never called outdated, not even briefly.
 //

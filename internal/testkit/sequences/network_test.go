@@ -1,7 +1,9 @@
 package sequences
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"slices"
@@ -37,10 +39,23 @@ type link struct {
 	opened     time.Time
 	wasHealthy bool // the machine was healthy when the link was opened
 	firewall   kafkatest.Firewall
+	login      time.Duration // how long the next request after ApiVersions waits; only Write uses it
 	isClosed   atomic.Bool
 
 	isCut       bool      // an event has reset the link, or drops its traffic
 	established time.Time // the first response after the handshake and the login
+}
+
+// Write delays the first request after ApiVersions, which is the login if there is one.
+func (l *link) Write(request []byte) (int, error) {
+	key := kafkawire.APIKey(binary.BigEndian.Uint16(request[4:]))
+	if l.login == 0 || key == kafkawire.APIKeyAPIVersions {
+		return l.Conn.Write(request)
+	}
+	late := bytes.Clone(request)
+	time.AfterFunc(l.login, func() { _, _ = l.Conn.Write(late) })
+	l.login = 0
+	return len(request), nil
 }
 
 // Close notes that the process has closed the connection.
@@ -104,7 +119,7 @@ func (p *process) dial(ctx context.Context, network, addr string) (net.Conn, err
 		return w.network.DialContext(ctx, network, string(failure))
 	}
 
-	l := &link{process: p, addr: addr, machine: m, opened: time.Now()}
+	l := &link{process: p, addr: addr, machine: m, opened: time.Now(), login: p.pace.logins[m.node]}
 	conn, err := l.firewall.Pass(w.network.DialContext(ctx, network, m.Addr()))
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/pool"
@@ -18,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/rpc"
 )
 
-// A process is one instance of coordsvc. [world.mu] guards the fields below clusters.
+// A process is one instance of coordsvc. [world.mu] guards the fields below pace.
 type process struct {
 	name     string
 	world    *world
@@ -26,15 +27,22 @@ type process struct {
 	finder   *service.Finder
 	service  *rpc.CoordinatorService
 	clusters *rpc.Clusters
+	pace     pace
 
 	links   []*link
 	offsets []response
 	lookups []response
 }
 
+// A pace is how much time a process has, and how much it needs. The zero value means quick logins and the default timeout.
+type pace struct {
+	timeout time.Duration
+	logins  map[int32]time.Duration // by node id; how long the first request after ApiVersions takes on a connection
+}
+
 // startProcess starts coordsvc. The logger may be nil.
-func startProcess(w *world, name string, logger *slog.Logger) *process {
-	p := &process{name: name, world: w}
+func startProcess(w *world, name string, logger *slog.Logger, pace pace) *process {
+	p := &process{name: name, world: w, pace: pace}
 	cfg := pool.DefaultConfig()
 	cfg.Bootstrap = w.route.Bootstrap
 	cfg.BootstrapOnly = w.route.NoDiscovery
@@ -84,10 +92,15 @@ func (c call) failure() string { return fmt.Sprintf("%s: %s", c.reason, c.messag
 // probe looks up a few keys that the load doesn't use.
 func (p *process) probe() call { return p.call([]string{"probe-1", "probe-2", "probe-3"}) }
 
-// call looks up the keys with the default timeout.
+// call looks up the keys with the process's timeout.
 func (p *process) call(keys []string) call {
+	req := &coordsvcv1.FindCoordinatorsRequest{Keys: keys}
+	if p.pace.timeout > 0 {
+		req.Timeout = durationpb.New(p.pace.timeout)
+	}
+
 	c := call{process: p, began: time.Now(), wasReady: p.clusters.AnyReady()}
-	resp, err := p.service.FindCoordinators(context.Background(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
+	resp, err := p.service.FindCoordinators(context.Background(), req)
 	c.ended = time.Now()
 	c.isReady = p.clusters.AnyReady()
 	if err != nil {

@@ -28,7 +28,7 @@ type trial struct {
 
 func runTrial(t *testing.T, seed uint64) {
 	r := &trial{world: newWorld(t, seed)}
-	r.running = startProcess(r.world, "the running service", slog.New(slog.NewTextHandler(logChecker{r}, nil)))
+	r.running = startProcess(r.world, "the running service", slog.New(slog.NewTextHandler(logChecker{r}, nil)), pace{})
 	ctx, cancel := context.WithCancel(context.Background())
 	r.background.Go(func() { r.runClock(ctx) })
 	r.background.Go(func() { r.applyLoad(ctx) })
@@ -85,6 +85,10 @@ func (r *trial) runEvents() {
 		}
 		delay := between(r.random, 0, pause+time.Millisecond)
 		r.background.Go(func() { r.runCommandAfter(delay) })
+		if r.release == withKRaft && oneIn(r.pacing, 2) {
+			slow := r.drawPace()
+			r.background.Go(func() { r.runSlowStartAfter(delay, slow) })
+		}
 		r.sleep(pause)
 	}
 }
@@ -102,7 +106,7 @@ func (r *trial) runCommandAfter(delay time.Duration) {
 	healthy := r.healthyAdvertised()
 	r.mu.Unlock()
 
-	command := startProcess(r.world, "a command", nil)
+	command := startProcess(r.world, "a command", nil, pace{})
 	c := command.probe()
 	command.stop()
 
@@ -117,7 +121,7 @@ func (r *trial) compareWithNewService() {
 	healthy := r.healthyAdvertised()
 	r.mu.Unlock()
 
-	fresh := startProcess(r.world, "the new service", nil)
+	fresh := startProcess(r.world, "the new service", nil, pace{})
 	defer fresh.stop()
 
 	var probing sync.WaitGroup

@@ -26,6 +26,7 @@ type world struct {
 	mu        sync.Mutex
 	random    *rand.Rand // only the events use it, so that coordsvc's behavior can't change a seed's sequence
 	balancing *rand.Rand // the load balancer's choices
+	pacing    *rand.Rand // the slow logins and short deadlines
 
 	first      *cluster // the cluster that the route leads to
 	second     *cluster // nil until an address leads there
@@ -48,6 +49,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 		began:      time.Now(),
 		random:     random,
 		balancing:  rand.New(rand.NewPCG(seed, 1)),
+		pacing:     rand.New(rand.NewPCG(seed, 2)),
 		diversions: map[string]diversion{},
 		links:      map[string]*link{},
 		accepted:   map[string]*kafkatest.Conn{},
