@@ -19,9 +19,10 @@ import (
 //  2. If the response is late, the pool sends the same ping on a new connection.
 //  3. If the old connection responds first, the broker is just slow. If both connections stay silent, the broker is
 //     hung. In both cases, the lease keeps the old connection.
-//  4. If only the new connection responds, the old connection was dropped. The lease switches to the new connection,
-//     and the pool closes its other connections to that broker. The pool also pings the other brokers immediately,
-//     because they are probably behind the same firewall.
+//  4. If only the new connection responds, the old one was dropped, or its network thread in the broker is busy. The
+//     lease switches to the new connection, and the pool reuses no other connection to that broker. Requests that are
+//     still running get more time (see lost_request.go). The pool also pings the other brokers immediately, because they
+//     are probably behind the same firewall.
 
 // oldConnGrace keeps the pool from replacing a healthy connection. When a response is late, the pool repeats the request
 // on a new connection. A broker that was merely paused responds on both at almost the same time. So after the new
@@ -216,20 +217,17 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// replace swaps the dead connection inside cn for the working one in fresh. It updates cn in place, because a lease still
+// replace swaps the silent connection inside cn for the working one in fresh. It updates cn in place, because a lease still
 // points to cn. It also discards the pool's other connections to the broker, which may be dead too (see [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
-	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
+	b.log.Warn("a connection was silent, but a new one works, so either one of the broker's network threads was busy, or a firewall has dropped the connection; if this happens often, check the broker's load and disks, and the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()
 	c.count.closed[closedBroken].Add(1)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if cn.epoch == b.epoch { // this is the first dropped connection to b that we notice
-		c.zooKeeper.closeIfSlow(b)
-		for _, ln := range b.lanes {
-			ln.closeIfSlow(b)
-		}
+	if cn.epoch == b.epoch { // this is the first silent connection to b that we notice
+		c.suspectRequests(b)
 	}
 	c.reset(b, cn)
 

@@ -19,6 +19,7 @@ type conn struct {
 	idleSince       instant                 // when the connection last became idle
 	isOutdated      atomic.Bool             // the result of [Lease.IsOutdated]
 	checkDue        instant                 // when to check whether the idle connection has expired; guarded by Cluster.mu
+	isSetAside      bool                    // no longer counts toward the limits, see [Cluster.setAside]; guarded by Cluster.mu
 	closeOnRelease  bool                    // set by [Lease.Retire]
 	awaitsResponse  bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
 	session         atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated

@@ -5,8 +5,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/puddle/v2"
+
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 // This file keeps requests from piling up at a sick broker. A broker has only a few request handler threads for all of
@@ -71,17 +72,18 @@ type lane struct {
 	slot        chan struct{} // a semaphore that is full while a request is in the lane
 
 	mu        sync.Mutex
-	broker    *broker         // the broker that got the last request; nil if it has left the cluster since
-	lookup    *SentLookup     // the last request, if it was a lookup
-	marker    marker          // tells other processes about the last request
-	conn      *kafkaconn.Conn // the connection of the request in the lane
-	sent      time.Time       // when the request in the lane was sent; zero if the lane is empty
-	allowance time.Duration   // time for the network round trip, which isLate and startTimer add to their limits
-	work      time.Duration   // extra time before a large request counts as slow, see expectedWork
-	overdue   chan struct{}   // closed while the request in the lane is overdue
-	isOverdue bool            // whether ln.overdue is closed
-	timer     *time.Timer     // closes ln.overdue when the time is up
-	abandon   func()          // stops waiting for the response; nil unless the request's caller has given up
+	broker    *broker                 // the broker that got the last request; nil if it has left the cluster since
+	lookup    *SentLookup             // the last request, if it was a lookup
+	marker    marker                  // tells other processes about the last request
+	res       *puddle.Resource[*conn] // the connection of the request in the lane
+	sent      time.Time               // when the request in the lane was sent; zero if the lane is empty
+	allowance time.Duration           // time for the network round trip, which isLate and startTimer add to their limits
+	work      time.Duration           // extra time before a large request counts as slow, see expectedWork
+	overdue   chan struct{}           // closed while the request in the lane is overdue
+	isOverdue bool                    // whether ln.overdue is closed
+	timer     *time.Timer             // closes ln.overdue when the time is up
+	abandon   func()                  // stops waiting for the response; nil unless the request's caller has given up
+	suspicion *suspicion              // nil unless the request may have been lost, see lost_request.go
 
 	// These fields describe the connections that were lost during a request. After such a loss, the lane may refuse requests
 	// (see [lane.refusal]). [lane.clearLosses] ends the refusal.
@@ -136,7 +138,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	defer ln.mu.Unlock()
 	ln.marker = placed
 	ln.broker = l.broker
-	ln.conn = l.conn.Conn
+	ln.res = l.res
 	ln.sent = time.Now()
 	ln.lookup = lookupOf(l, req)
 	ln.work = expectedWork(req)
@@ -174,6 +176,9 @@ func (ln *lane) startTimer(b *broker) {
 // markOverdue records that the lane's current request has gone unanswered for too long. The callers that are waiting to
 // enter the lane then get an error. The caller of markOverdue holds ln.mu.
 func (ln *lane) markOverdue(b *broker) {
+	if ln.isOverdue {
+		return
+	}
 	b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.overdueText+ln.advice)
 	ln.isOverdue = true
 	close(ln.overdue)
@@ -253,7 +258,7 @@ func (ln *lane) leave(done, recovered bool) {
 		ln.broker.log.Info("the broker has responded to the overdue request")
 	}
 	ln.stopClock()
-	ln.conn = nil
+	ln.res = nil
 	ln.abandon = nil
 	<-ln.slot
 }
@@ -268,6 +273,10 @@ func (ln *lane) stopClock() {
 	if ln.timer != nil {
 		ln.timer.Stop()
 		ln.timer = nil
+	}
+	if ln.suspicion != nil {
+		ln.suspicion.closing.Stop()
+		ln.suspicion = nil
 	}
 	ln.sent = time.Time{}
 }
@@ -319,19 +328,6 @@ func (ln *lane) forget(b *broker) {
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
-	}
-}
-
-// closeIfSlow keeps a dead connection from blocking the [lane], a queue that sends one request at a time. If a firewall
-// has silently dropped one connection to broker b (see [Cluster.replace]), it may have dropped others too, and a request
-// on one of those would wait forever. So if the lane's current request went to b and is slow (see [lane.isSlow]),
-// closeIfSlow closes that request's connection.
-func (ln *lane) closeIfSlow(b *broker) {
-	ln.mu.Lock()
-	defer ln.mu.Unlock()
-	if ln.broker == b && ln.isSlow() {
-		ln.conn.Abort(Closed, errReplaced)
-		ln.conn.Close()
 	}
 }
 

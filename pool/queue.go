@@ -123,6 +123,7 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 
 		// As a last resort, try to free a connection by aborting a low-priority request.
 		c.preemptFor(w)
+		c.unblockLanesFor(w)
 	})
 	defer reconsider.Stop()
 
@@ -155,6 +156,7 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	// Low-priority callers share a limited number of connections per broker (see [Yielding]). If isAtLimit is true, this
 	// caller is waiting for its turn within that limit. It keeps waiting until its context ends, even past AcquireTimeout.
 	if err == nil && isAtLimit {
+		c.unblockLanesFor(w)
 		return grant{}, false
 	}
 	if err == nil { // [Cluster.wait] calls preemptFor only after lateAfter, and AcquireTimeout may be shorter

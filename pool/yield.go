@@ -113,7 +113,8 @@ func (c *Cluster) preemptFor(w *waiter) {
 // The caller holds c.mu.
 func (c *Cluster) servesLookups(b *broker) bool {
 	for cn := range c.open {
-		if cn.Addr() == b.addr && cn.lent.Load() && !slices.Contains(b.yielding, cn) {
+		isInUse := cn.Addr() == b.addr && cn.lent.Load() && !cn.isSetAside
+		if isInUse && !slices.Contains(b.yielding, cn) {
 			return true
 		}
 	}
