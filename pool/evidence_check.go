@@ -99,7 +99,7 @@ func (r *rereader) isBehind(b *broker, offset int64) bool {
 		r.latest = c.rereadOffset()
 	}
 	if r.latest.standsBelow(offset) && !predatesClaim() {
-		c.holdAgainst(cl, r.latest.addr)
+		c.holdAgainst(cl, r.latest)
 	}
 	return r.latest.offset < offset
 }

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -19,10 +20,10 @@ type claim struct {
 	madeAt  instant
 	settled chan struct{} // closed once the claim is confirmed or ruled out
 
-	against    string  // the address of a broker that stood far below the offset afterward, or ""
-	endedAt    instant // when the dial ended or the claim was settled, or endOfTime; later calls ignore the claim
-	timedOut   string  // how the latest dial ran out of time, or ""
-	isRuledOut bool    // the address leads to another cluster, or coordsvc can't log in there
+	against    *reading // a later reading that stood far below the offset, or nil
+	endedAt    instant  // when the dial ended or the claim was settled, or endOfTime; later calls ignore the claim
+	timedOut   string   // how the latest dial ran out of time, or ""
+	isRuledOut bool     // the address leads to another cluster, or coordsvc can't log in there
 }
 
 func (cl *claim) isSettled() bool {
@@ -39,10 +40,12 @@ func (cl *claim) isSettled() bool {
 type Lag struct {
 	// Behind and Ahead are the addresses of the two brokers.
 	Behind, Ahead string
-	// IsConfirmed is true if the pool now lends a connection that has the newer metadata.
+	// IsConfirmed is true once the pool has had a connection with the newer metadata.
 	IsConfirmed bool
 	// TimedOut says how the latest dial to the broker that is ahead ran out of time. It is empty if no dial did.
 	TimedOut string
+
+	stoodAt int64 // the offset of the broker that is behind
 }
 
 // SuspectsLag reports whether the first check has found a [Lag], and still waits for the login at the broker that is ahead.
@@ -68,15 +71,24 @@ func (c *Cluster) ConfirmLag(ctx context.Context, t time.Time) *Lag {
 	}
 }
 
+// StillBehind returns the addresses at which the pool lends a connection that is as far behind as the broker of lag. They
+// get lookups again if the connections that are ahead fail.
+func (c *Cluster) StillBehind(lag *Lag) []string {
+	isBehind := func(cn *conn) bool {
+		return !cn.isWithheld && !cn.progress.grows() && cn.progress.offset <= lag.stoodAt+tolerance
+	}
+	return c.addrsWith(func(b *broker) bool { return slices.ContainsFunc(b.conns, isBehind) })
+}
+
 // lagSince returns a lag, and the channel of its claim. It returns a confirmed lag only if no other is left.
 func (c *Cluster) lagSince(since instant) (lag *Lag, settled <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, cl := range c.claims {
-		if cl.against == "" || cl.isRuledOut || cl.endedAt < since {
+		if cl.against == nil || cl.isRuledOut || cl.endedAt < since {
 			continue
 		}
-		lag = &Lag{Behind: cl.against, Ahead: cl.broker.addr, IsConfirmed: cl.isSettled(), TimedOut: cl.timedOut}
+		lag = &Lag{Behind: cl.against.addr, Ahead: cl.broker.addr, IsConfirmed: cl.isSettled(), TimedOut: cl.timedOut, stoodAt: cl.against.offset}
 		if !lag.IsConfirmed {
 			return lag, cl.settled
 		}
@@ -96,11 +108,11 @@ func (c *Cluster) addClaim(b *broker, offset int64) *claim {
 	return cl
 }
 
-// holdAgainst makes a claim evidence against the broker at addr.
-func (c *Cluster) holdAgainst(cl *claim, addr string) {
+// holdAgainst makes a claim evidence against the broker of a later reading.
+func (c *Cluster) holdAgainst(cl *claim, later *reading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	cl.against = addr
+	cl.against = later
 	c.settleClaims()
 }
 
@@ -111,10 +123,13 @@ func (c *Cluster) failClaim(b *broker, err error) {
 		if cl.broker != b || cl.isSettled() {
 			continue
 		}
-		cl.endedAt = min(cl.endedAt, c.clock.now())
-		if KindOf(err) == Timeout {
+		isRefusal := KindOf(err) == SASLFailed || errors.Is(err, errOtherCluster)
+		wasItsDial := cl.endedAt == endOfTime && b.dialing == 0 // another dial may fail before it gets as far as the login
+		switch {
+		case KindOf(err) == Timeout:
+			cl.endedAt = min(cl.endedAt, c.clock.now())
 			cl.timedOut, _ = kafkaconn.Parts(err)
-		} else if !isLocalFailure(err) {
+		case isRefusal || wasItsDial:
 			cl.isRuledOut = true
 		}
 	}
@@ -127,19 +142,27 @@ func (c *Cluster) settleClaims() {
 		if cl.isSettled() {
 			continue
 		}
-		b := cl.broker
-		cl.isRuledOut = cl.isRuledOut || b.removed
-
-		isConnected := len(b.conns) > 0
-		isReached := isConnected || c.frontier.highest+tolerance >= cl.offset
-		awaitsClusterID := isConnected && b.isUnchecked() // without discovery, a dial doesn't read the id
-		if cl.isRuledOut || isReached && !awaitsClusterID {
+		cl.isRuledOut = cl.isRuledOut || cl.broker.removed
+		settles := cl.isRuledOut || c.confirms(cl)
+		if settles || len(cl.broker.conns) > 0 {
 			cl.endedAt = min(cl.endedAt, c.clock.now())
+		}
+		if settles {
 			close(cl.settled)
 		}
 	}
-	isSuspicion := func(cl *claim) bool { return cl.against != "" && cl.endedAt == endOfTime }
+	isSuspicion := func(cl *claim) bool { return cl.against != nil && cl.endedAt == endOfTime }
 	c.suspectsLag.Store(slices.ContainsFunc(c.claims, isSuspicion))
+}
+
+// confirms reports whether a lookup can be repeated on a connection that has the newer metadata. The caller holds c.mu.
+func (c *Cluster) confirms(cl *claim) bool {
+	if len(cl.broker.conns) > 0 {
+		return !cl.broker.isUnchecked() // without discovery, the cluster id comes only after the dial
+	}
+	isReached := c.frontier.highest+tolerance >= cl.offset
+	anotherAdvances := cl.against != nil && c.frontier.floor > cl.against.offset+tolerance
+	return isReached || anotherAdvances
 }
 
 // dropClaims rules out all claims, because the pool starts over and may find another cluster. The caller holds c.mu.

@@ -35,6 +35,14 @@ func (c *Cluster) suspectRequests(b *broker) {
 	for _, ln := range b.lanes {
 		suspect(ln)
 	}
+
+	time.AfterFunc(longestStall, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for e := c.waiters.Front(); e != nil; e = e.Next() {
+			c.unblockLanesFor(e.Value.(*waiter))
+		}
+	})
 }
 
 // setAside takes the connection of a suspected request out of b's limits, so that other callers don't have to wait for it.

@@ -57,7 +57,7 @@ func (o *outage) start(t *testing.T, request laneRequest) <-chan error {
 		}
 		result <- err
 	}()
-	time.Sleep(time.Millisecond)
+	time.Sleep(5 * time.Millisecond) // the pool takes a millisecond to check an idle connection
 	return result
 }
 
@@ -209,20 +209,27 @@ func TestLostRequestsLeaveTheConnectionsToOtherCallers(t *testing.T) {
 }
 
 func TestCallersBehindALostRequestMakeRoomForOthers(t *testing.T) {
-	inOutage(t, func(t *testing.T, o *outage) {
-		lost := o.start(t, logDirsRequest)
-		o.switchConnection(t)
-		var queued sync.WaitGroup
-		for range o.yieldingLimit() {
-			result := o.start(t, logDirsRequest)
-			queued.Go(func() { assert.ErrorAs(t, <-result, new(*OverdueError)) })
-		}
+	for _, after := range []time.Duration{0, 3 * time.Second} {
+		t.Run(after.String(), func(t *testing.T) {
+			inOutage(t, func(t *testing.T, o *outage) {
+				lost := o.start(t, logDirsRequest)
+				o.switchConnection(t)
+				var queued sync.WaitGroup
+				for range o.yieldingLimit() {
+					result := o.start(t, logDirsRequest)
+					queued.Go(func() { assert.ErrorAs(t, <-result, new(*OverdueError)) })
+				}
 
-		require.NoError(t, yieldingLookup(t.Context(), o.Cluster, o.first()))
-		queued.Wait()
-		require.Error(t, <-lost)
-		require.EqualValues(t, 1, o.held.Load())
-	})
+				time.Sleep(after)
+				began := time.Now()
+				require.NoError(t, yieldingLookup(t.Context(), o.Cluster, o.first()))
+				require.LessOrEqual(t, time.Since(began), longestStall)
+				queued.Wait()
+				require.Error(t, <-lost)
+				require.EqualValues(t, 1, o.held.Load())
+			}, func(cfg *Config) { cfg.AcquireTimeout = time.Minute })
+		})
+	}
 }
 
 func TestCloseWaitsForTheLeaseOfASuspectedRequest(t *testing.T) {

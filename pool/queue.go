@@ -156,7 +156,6 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	// Low-priority callers share a limited number of connections per broker (see [Yielding]). If isAtLimit is true, this
 	// caller is waiting for its turn within that limit. It keeps waiting until its context ends, even past AcquireTimeout.
 	if err == nil && isAtLimit {
-		c.unblockLanesFor(w)
 		return grant{}, false
 	}
 	if err == nil { // [Cluster.wait] calls preemptFor only after lateAfter, and AcquireTimeout may be shorter

@@ -98,7 +98,7 @@ func failCoordinators(results []Result, e *LookupError) []Result {
 
 // lagFailure returns the error of a key that only a broker with outdated metadata has answered before the deadline.
 func lagFailure(lag *pool.Lag) *LookupError {
-	detail := "the broker at " + lag.Ahead + " reports newer metadata than the one at " + lag.Behind + ", but the call ran out of time before it could ask there"
+	detail := "the broker at " + lag.Ahead + " reports newer metadata than the one at " + lag.Behind + ", but could not be asked in time"
 	if lag.TimedOut != "" {
 		detail += " (" + lag.TimedOut + ")"
 	}
@@ -116,10 +116,8 @@ func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result
 		since = time.Now()
 	}
 	doubted := f.cluster.DoubtedSince(since)
-	var tooLate *LookupError
 	if lag != nil {
 		doubted = append(doubted, lag.Behind)
-		tooLate = lagFailure(lag)
 	}
 
 	var keys []string
@@ -135,14 +133,26 @@ func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result
 	}
 
 	repeated, err := f.byPartition.find(ctx, p, keys)
+	if lag != nil {
+		f.failUnlessAhead(repeated, lag)
+	}
 	for i, r := range repeated {
-		hasTimedOut := r.Err != nil && r.Err.Reason == ReasonDeadlineExceeded
-		if hasTimedOut && tooLate != nil {
-			r = Result{Key: r.Key, Err: tooLate}
-		}
 		results[places[i]] = r
 	}
 	return results, err
+}
+
+// failUnlessAhead gives the error of a lag to the repeated lookups that no broker with newer metadata has answered.
+func (f *Finder) failUnlessAhead(repeated []Result, lag *pool.Lag) {
+	behind := f.cluster.StillBehind(lag)
+	e := lagFailure(lag)
+	for i, r := range repeated {
+		hasTimedOut := r.Err != nil && r.Err.Reason == ReasonDeadlineExceeded
+		isOld := r.Err == nil && slices.Contains(behind, r.AnsweredBy)
+		if hasTimedOut || isOld {
+			repeated[i] = Result{Key: r.Key, Err: e}
+		}
+	}
 }
 
 // MixedFailure returns the error of all lookups while the bootstrap addresses lead to several clusters, and otherwise nil.

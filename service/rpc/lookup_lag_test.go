@@ -328,3 +328,41 @@ func TestWaitForABrokerThatIsAheadEndsWithTheCallOrTheFinder(t *testing.T) {
 		})
 	}
 }
+
+func TestRepeatOfAFirstLookupDoesNotFallBackOnTheStaleBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, layoutWithOffsets(broker3IsStale), 10*time.Millisecond)
+		l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
+			return addr != brokerAddr(3) && key == kafkawire.APIKeyFindCoordinator
+		})
+		time.AfterFunc(1300*time.Millisecond, func() {
+			l.kill(1)
+			l.kill(2)
+		})
+		_, err := lookUpWithin(t, l.service(t, bootstrapAtBroker3("a:1"), loginsTake(time.Second)), 5*time.Second)
+		requireLag(t, err)
+	})
+}
+
+func TestFirstLookupKeepsItsEvidenceIfTheNextDialTimesOutToo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, layoutWithOffsets(broker3IsStale), 10*time.Millisecond)
+		time.AfterFunc(time.Second, func() {
+			l.dropPackets(1)
+			l.dropPackets(2)
+		})
+		_, err := lookUpWithin(t, l.service(t, bootstrapAtBroker3("a:1"), loginsTake(8*time.Second)), 30*time.Second)
+		requireLag(t, err)
+	})
+}
+
+func TestFirstLookupIsRepeatedAtABrokerThatAdvancesAlthoughASlowOneIsFurtherAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := layoutWithOffsets(func(node int32, current int64) int64 {
+			return map[int32]int64{1: current + 20, 2: current, 3: 100}[node]
+		})
+		delays := map[string]time.Duration{brokerAddr(1): 8 * time.Second, brokerAddr(2): time.Second}
+		slowLogins := withSlowLogins(func(addr string) time.Duration { return delays[addr] })
+		requireCoordinator(t, newLink(t, layout, 10*time.Millisecond).service(t, bootstrapAtBroker3("a:1"), slowLogins), 5*time.Second, 2)
+	})
+}
