@@ -80,13 +80,11 @@ func (r *trial) checkKeepsEvidence(c call) {
 // showed that l's broker had not advanced and was far below them. The caller holds [world.mu].
 func (c call) offsetsAbove(l *link) []response {
 	readings := filter(c.process.offsets, func(r response) bool { return r.link == l && r.at.Before(c.ended) })
-	if len(readings) < 2 {
+	standing := filter(readings, func(r response) bool { return r.view.offset == readings[0].view.offset })
+	if len(standing) < 2 {
 		return nil
 	}
-	last := readings[len(readings)-1]
-	if last.view.offset != readings[0].view.offset {
-		return nil
-	}
+	last := standing[len(standing)-1]
 	return filter(c.process.offsets, func(told response) bool {
 		return !told.at.After(last.asked) && told.view.offset > last.view.offset+toleratedLag
 	})
