@@ -31,21 +31,23 @@ func TestJWTIsAcceptedOnlyIfItsSubjectIsNamed(t *testing.T) {
 		certificates     bool
 		accepted         string // if it is empty, the service must not start
 	}{
-		"nothing":                    {},
-		"the caller *":               {policy: policyFor("'*'")},
-		"only other callers":         {policy: policyFor("token:ci, 'cert:*'")},
-		"list":                       {subjects: "ann bob", accepted: "ann bob"},
-		"prefix in the list":         {subjects: "ann*", accepted: "ann anna"},
-		"* in the list":              {subjects: "*", accepted: everybody},
-		"policy":                     {policy: policyFor("jwt:ann"), accepted: "ann"},
-		"jwt:* in the policy":        {policy: policyFor("'jwt:*'"), accepted: everybody},
-		"the caller * and a subject": {policy: policyFor("'*', jwt:ann"), accepted: "ann"},
-		"the caller * and a list":    {subjects: "bob", policy: policyFor("'*'"), accepted: "bob"},
-		"list and policy":            {subjects: "bob", policy: policyFor("jwt:ann"), accepted: "ann bob"},
-		"rule for one cluster":       {policy: "rules: [{callers: [jwt:ann], clusters: [eu], prefixes: [a]}]", accepted: "ann"},
-		"certificates":               {certificates: true, accepted: everybody},
-		"certificates and a policy":  {certificates: true, policy: policyFor("cert:ops, jwt:ann"), accepted: everybody},
-		"certificates and a list":    {certificates: true, subjects: "bob", accepted: "bob"},
+		"nothing":                        {},
+		"the caller *":                   {policy: policyFor("'*'")},
+		"only other callers":             {policy: policyFor("token:ci, 'cert:*'")},
+		"list":                           {subjects: "ann bob", accepted: "ann bob"},
+		"prefix in the list":             {subjects: "ann*", accepted: "ann anna"},
+		"* in the list":                  {subjects: "*", accepted: everybody},
+		"policy":                         {policy: policyFor("jwt:ann"), accepted: "ann"},
+		"jwt:* in the policy":            {policy: policyFor("'jwt:*'"), accepted: everybody},
+		"the caller * and a subject":     {policy: policyFor("'*', jwt:ann"), accepted: "ann"},
+		"the caller * and a list":        {subjects: "bob", policy: policyFor("'*'"), accepted: "bob"},
+		"list and policy":                {subjects: "bob", policy: policyFor("jwt:ann"), accepted: "ann bob"},
+		"rule for one cluster":           {policy: "rules: [{callers: [jwt:ann], clusters: [eu], prefixes: [a]}]", accepted: "ann"},
+		"certificates":                   {certificates: true},
+		"certificates and the caller *":  {certificates: true, policy: policyFor("'*', cert:ops")},
+		"certificates and * in the list": {certificates: true, subjects: "*", accepted: everybody},
+		"certificates and a policy":      {certificates: true, policy: policyFor("cert:ops, jwt:ann"), accepted: "ann"},
+		"certificates and a list":        {certificates: true, subjects: "bob", accepted: "bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := Config{OIDC: verifier.OIDC, TokenFile: tokens, Certificates: c.certificates, Clusters: []string{"eu", "us"}}

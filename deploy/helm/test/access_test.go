@@ -145,7 +145,8 @@ func TestChartAcceptsAnIssuerOnlyIfTheCallersAreNamed(t *testing.T) {
 		"policy for one namespace":  {withPolicy, true},
 		"policy for every JWT":      {policyFor("jwt:*"), true},
 		"own policy file":           {"config: {auth: {policy-file: /a}}", true},
-		"client certificates":       {withCertificates, true},
+		"client certificates":       {withCertificates, false},
+		"certificates and a policy": {withCertificates + withPolicy, true},
 	} {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {
