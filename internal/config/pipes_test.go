@@ -45,3 +45,32 @@ func TestPipesCanBeLoadedAgainAndSharedByClusters(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptySettingsPipeIsRefused(t *testing.T) {
+	for _, text := range []string{"", "\n", " \t\r\n\n", "\ufeff\r\n"} {
+		_, err := Load(Sources{File: pipeWith(t, text)})
+		require.ErrorContains(t, err, "the pipe is empty", "%q", text)
+
+		_, err = Load(Sources{Environ: []string{ConfigEnv + "=" + pipeWith(t, text)}, Listens: true})
+		require.ErrorContains(t, err, "the pipe is empty", "%q", text)
+	}
+}
+
+func TestOtherSourcesWithoutSettingsAreAccepted(t *testing.T) {
+	inherited := func(path string) string {
+		file, err := os.Open(path)
+		require.NoError(t, err)
+		t.Cleanup(func() { file.Close() })
+		return fmt.Sprintf("/dev/fd/%d", file.Fd())
+	}
+	for name, path := range map[string]string{
+		"the null device":           os.DevNull,
+		"the null device, as stdin": inherited(os.DevNull),
+		"an empty file":             writeFile(t, ""),
+		"an empty file, as stdin":   inherited(writeFile(t, "\n")),
+		"a pipe with only comments": pipeWith(t, "# see the variables\n"),
+	} {
+		_, err := Load(Sources{File: path})
+		require.NoError(t, err, name)
+	}
+}
