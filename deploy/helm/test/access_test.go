@@ -107,6 +107,7 @@ func TestChartRefusesToPublishAnOpenAPIUntilTheUserAcceptsTheRisk(t *testing.T) 
 				_, errs, err := helm(program, slices.Concat([]string{"template", "release", chart}, plainWith(t, c.values))...)
 				require.Error(t, err)
 				require.Contains(t, errs, "- "+c.key+": would publish the API without authentication")
+				require.Contains(t, errs, "docs/kubernetes.md#publish-a-running-release")
 
 				_, advice, found := strings.Cut(errs, "admit everybody, set ")
 				require.True(t, found, errs)
