@@ -243,3 +243,20 @@ func TestCloseWaitsForTheLeaseOfASuspectedRequest(t *testing.T) {
 		require.Error(t, <-running)
 	})
 }
+
+func TestSuspectedRequestIsNoSignThatZooKeeperIsDown(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		running := o.start(t, configsRequest(1))
+		time.Sleep(2 * time.Second)
+		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down").ZooKeeper)
+
+		o.switchConnection(t)
+		overdue := requireOverdue(t, o.describeConfigs(t.Context(), 1), "may have lost its connection")
+		require.False(t, overdue.ZooKeeper)
+		require.True(t, overdue.Backoff)
+
+		o.end.Open()
+		require.NoError(t, <-running)
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
+	})
+}

@@ -49,8 +49,8 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the stuck request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take. The stuck request may be the caller's own, or an earlier one.
 	ZooKeeper bool
-	// Backoff is true if the request needs ZooKeeper, and was held back because the response to an earlier one can no longer
-	// arrive. The pool then doesn't know whether ZooKeeper is up, so the field ZooKeeper is false.
+	// Backoff is true if the request needs ZooKeeper, and was held back because an earlier one has lost its connection, or
+	// may have. The pool then doesn't know whether ZooKeeper is up, so the field ZooKeeper is false.
 	Backoff bool
 	// Final is true if waiting and retrying won't help, because the pool will keep refusing the request. That happens only
 	// with [OneHandler] or [Config.OneHandler], after a slow request has lost its connection while it waited for ZooKeeper.
@@ -212,6 +212,10 @@ func (ln *lane) refusal(oneHandler bool) error {
 // stuckError returns an error that names the likely reason why the lane's request has no response, such as a hung broker
 // or a ZooKeeper outage. The caller holds ln.mu.
 func (ln *lane) stuckError() error {
+	if ln.zooKeeper && ln.suspicion != nil { // a firewall explains it just as well, so this is no news about ZooKeeper
+		const text = "coordsvc is holding back requests that need ZooKeeper, because an earlier one may have lost its connection"
+		return &Error{Kind: Timeout, Err: &OverdueError{Backoff: true, text: text}}
+	}
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
 	}
