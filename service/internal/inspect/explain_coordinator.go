@@ -87,32 +87,38 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 
 	serving := withFinding(all, Serving)
-	if err == nil && len(serving) > 0 {
-		_, err = askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
-			if !Listable(t) {
-				return nil, i.askShareCoordinator(ctx, lease, view, node, all)
-			}
-			return nil, describe(ctx, lease, t, serving, how)
-		})
-	}
-	if err == nil || !Listable(t) {
-		return
-	}
-
-	gap := descriptionGap(failed(err))
-	for _, e := range serving {
-		if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
-			e.DescriptionNotSeen = gap
+	switch {
+	case !Listable(t):
+		if err == nil && len(serving) > 0 {
+			i.checkShareKeys(ctx, view, node, all)
 		}
+	case err != nil:
+		noteUndescribed(serving, err)
+	default:
+		i.describeAll(ctx, t, node, serving, how)
+	}
+}
+
+// checkShareKeys asks a share coordinator that responds whether it serves the keys. If that is cut short, it says so in
+// [Explanation.DescriptionNotSeen].
+func (i *Inspector) checkShareKeys(ctx context.Context, view *View, node int32, all []*Explanation) {
+	why, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (Cause, error) {
+		return i.askShareCoordinator(ctx, lease, view, node, all)
+	})
+	if err != nil {
+		why = failed(err)
+	}
+	if gap := new(all[0].Topic.servingGap(why)); gap.Retry() != "" {
+		setNotSeen(withFinding(all, Serving), gap)
 	}
 }
 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
-// that don't exist, so it asks about made-up keys that hash to the same partitions.
-func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
+// that don't exist, so it asks about made-up keys that hash to the same partitions. The Cause says why it can't tell.
+func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) (Cause, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
-		return nil
+		return Cause{}, nil
 	}
 	var indexes []int32
 	for _, e := range all {
@@ -124,8 +130,9 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 
 	// This request requires CLUSTER_ACTION. FindCoordinator for share keys requires the same permission and has already
 	// succeeded, so there is no need to check for it.
-	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
-		return err // OnlyPinged stays set, because this check failed
+	why, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes)
+	if err != nil {
+		return Cause{}, err // OnlyPinged stays set, because this check failed
 	}
 
 	for _, e := range all {
@@ -135,7 +142,7 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 		}
 	}
 
-	return nil
+	return why, nil
 }
 
 func withFinding(all []*Explanation, f Finding) []*Explanation {

@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Description is what a coordinator knows about a group or a transactional id. The fields from Exists to OtherType are
@@ -23,6 +24,9 @@ type Description struct {
 	OpenSince             time.Time
 	Topics                []string
 	MoreTopics, OtherType bool
+
+	// IsOneOfMany reports that the key doesn't exist, and that the call has too many such keys to look for the cause.
+	IsOneOfMany bool
 
 	// Awaited holds the members that a rebalance is waiting for. The field Left holds the static members that have
 	// disconnected but still keep their place in the group.
@@ -52,11 +56,11 @@ type Description struct {
 	ShareState *Explanation
 
 	// The field consumed lists the topics that are assigned to the group's members. It is nil if the group has more topics
-	// than coordsvc keeps, or if the call has more than [MaxDetailed] keys. It is always empty for a streams group, whose
-	// assignments consist of tasks instead of partitions.
+	// than coordsvc keeps, or if the call has too many keys to check their offsets. It is always empty for a streams group,
+	// whose assignments consist of tasks instead of partitions.
 	consumed []kafkawire.GroupTopic
 	// The field subscription holds what [Inspector.checkTopics] needs to know about the group's topics. It is set only for a
-	// stable group, in a call with at most [MaxDetailed] keys.
+	// stable group.
 	subscription *subscription
 }
 
@@ -83,21 +87,37 @@ var (
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
 )
 
-// describe asks one coordinator to describe the keys, and stores the results in the explanations. If the coordinator
-// denies access to a key or doesn't serve it, describe records that as the key's diagnosis (see [Finding]).
-func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
-	for some := range slices.Chunk(all, describedPerRequest) {
-		var err error
-		if t == kafkawire.KeyTypeTransaction {
-			err = describeTransactions(ctx, lease, some, how)
-		} else {
-			err = describeGroups(ctx, lease, some, how)
-		}
-		if err != nil {
-			return err
+// describeAll asks a coordinator to describe the keys, in batches. If a batch fails, only its own keys lack a description.
+func (i *Inspector) describeAll(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, how detail) {
+	ask := func(batch []*Explanation) error {
+		_, err := askNode(reads.Optional(ctx), i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
+			return nil, describe(ctx, lease, t, batch, how)
+		})
+		return err
+	}
+	for batch := range slices.Chunk(all, describedPerRequest) {
+		tryBatch(batch, ask, noteUndescribed)
+		keepSubscriptions(ctx, batch)
+	}
+}
+
+// noteUndescribed records an error for the served keys that have neither a description nor a reason for its absence.
+func noteUndescribed(all []*Explanation, err error) {
+	gap := descriptionGap(failed(err))
+	for _, e := range all {
+		if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
+			e.DescriptionNotSeen = gap
 		}
 	}
-	return nil
+}
+
+// describe asks one coordinator to describe up to describedPerRequest keys, and stores the results in the explanations. If
+// the coordinator denies access to a key or doesn't serve it, describe records that as the key's diagnosis (see [Finding]).
+func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
+	if t == kafkawire.KeyTypeTransaction {
+		return describeTransactions(ctx, lease, all, how)
+	}
+	return describeGroups(ctx, lease, all, how)
 }
 
 func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
@@ -248,7 +268,7 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail)
 	if g.Assignment != nil {
 		d.addSubscription(g.Assignment, how)
 	}
-	if g.Assignment != nil && how.full && d.State == "Stable" {
+	if g.Assignment != nil && d.State == "Stable" {
 		d.subscription = subscriptionOf(g)
 	}
 	return d

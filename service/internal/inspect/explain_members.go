@@ -34,8 +34,9 @@ type SomeMembers struct {
 // A detail value controls what goes into a [Description]: how many members and topics to list, and which topic names the
 // caller may see.
 type detail struct {
-	full        bool              // the call has at most MaxDetailed keys
-	maySeeTopic func(string) bool // nil allows all names
+	full          bool              // the call has at most MaxDetailed keys
+	checksOffsets bool              // the call has at most maxOffsetChecks keys
+	maySeeTopic   func(string) bool // nil allows all names
 }
 
 func (d detail) maySee(topic string) bool {
@@ -151,7 +152,7 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	if how.maySee("") {
 		d.Pattern = clientText(a.Pattern)
 	}
-	if how.full && !a.MoreTopics {
+	if how.checksOffsets && !a.MoreTopics {
 		d.consumed = slices.DeleteFunc(slices.Clone(a.Topics), func(t kafkawire.GroupTopic) bool { return t.Partitions == 0 || len(t.Name) > maxClientText })
 	}
 }

@@ -22,7 +22,7 @@ const (
 	offsetsWindow      = 8 // the most OffsetFetch requests in flight on one connection
 )
 
-var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
+var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks), retry: FewerKeys}
 
 // needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction.
 func (e *Explanation) needsOffsetCheck(view *View) bool {

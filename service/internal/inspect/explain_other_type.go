@@ -23,20 +23,12 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 
 // checkOtherType detects that the user has mixed up groups and transactional ids. For example, if there is no group
 // "orders" but there is a transactional id "orders", it sets Description.OtherType.
-//
-// The check is skipped in a call with more than MaxDetailed keys.
-func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
-	var absent []int
-	for n, e := range all {
-		if e.Description != nil && !e.Description.Exists {
-			absent = append(absent, n)
-		}
-	}
-
+// absent has the indexes of the keys to check.
+func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, absent []int, q Question) {
 	// Skip the search if q.MaySee limits which keys the caller may see. That filter covers only the requested
 	// key type, but the search looks at the other type. So a query for a group could reveal a transactional id
 	// that the caller may not see.
-	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
+	if absent == nil || q.MaySee != nil {
 		return
 	}
 

@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -31,13 +32,13 @@ type Unowned struct {
 // An ownerWatch tracks the partitions that had no owner in every check so far.
 type ownerWatch struct {
 	how     detail
-	unowned map[*Explanation]map[string][]int32 // by group and topic; parallel checks change only their own groups' inner maps
+	unowned map[*Explanation]map[string]partitionSet // by group and topic; parallel checks change only their own groups' inner maps
 }
 
 // checkOwners finds the partitions of each group that aren't assigned to any subscriber of their topic, and records them
 // in Description.Unowned. It sends requests only to confirm that such partitions stay unassigned.
 func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, sizes topicSizes, how detail) {
-	w := &ownerWatch{how: how, unowned: map[*Explanation]map[string][]int32{}}
+	w := &ownerWatch{how: how, unowned: map[*Explanation]map[string]partitionSet{}}
 	var candidates []*Explanation
 	for _, e := range groups {
 		if unowned := e.Description.subscription.unowned(sizes); len(unowned) > 0 {
@@ -47,41 +48,46 @@ func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, size
 	}
 
 	eachCoordinator(candidates, func(node int32, suspects []*Explanation) {
-		suspects, err := i.repeatCheck(ctx, node, suspects, w.check)
+		var watching sync.WaitGroup
+		for batch := range slices.Chunk(suspects, describedPerRequest) { // side by side, because each takes stuckAfter
+			watching.Go(func() { i.watchOwners(ctx, w, node, batch) })
+		}
+		watching.Wait()
+	})
+}
+
+// watchOwners repeats the check for a batch of one coordinator's groups, and records the results.
+func (i *Inspector) watchOwners(ctx context.Context, w *ownerWatch, node int32, batch []*Explanation) {
+	var unchecked []*Explanation
+	watch := func(groups []*Explanation) error {
+		suspects, err := i.repeatCheck(ctx, node, slices.Clone(groups), w.check)
+		if err != nil {
+			unchecked = suspects
+			return err
+		}
 		for _, e := range suspects {
-			if err != nil {
-				e.ReadingNotSeen = readingGap(failed(err))
-			} else {
-				w.report(e)
-			}
+			w.report(e)
+		}
+		return nil
+	}
+	tryBatch(batch, watch, func(_ []*Explanation, err error) {
+		gap := readingGap(failed(err))
+		for _, e := range unchecked {
+			e.ReadingNotSeen = gap
 		}
 	})
 }
 
 // unowned returns the partitions of the subscribed topics that are assigned to no subscriber, by topic.
-func (s *subscription) unowned(sizes topicSizes) map[string][]int32 {
-	missing := map[string][]int32{}
-	for topic := range s.owned {
-		for p := range int32(sizes[topic].all) {
-			if s.lacksOwner(topic, p) {
-				missing[topic] = append(missing[topic], p)
-			}
+func (s *subscription) unowned(sizes topicSizes) map[string]partitionSet {
+	missing := map[string]partitionSet{}
+	for _, topic := range s.topics {
+		all := partitionSet{{0, sizes[topic.name].all}}
+		if rest := s.withoutOwner(topic.name, all); rest != nil {
+			missing[topic.name] = rest
 		}
 	}
-
 	return missing
-}
-
-// lacksOwner reports whether the group subscribes to the topic, but no subscriber owns the partition. It returns false if
-// the owners are not known. They are known only for a stable classic group. s may be nil.
-func (s *subscription) lacksOwner(topic string, partition int32) bool {
-	if s == nil {
-		return false
-	}
-
-	owned, isSubscribed := s.owned[topic]
-	_, isOwned := slices.BinarySearch(owned, partition)
-	return isSubscribed && !isOwned
 }
 
 // check is the [keyCheck] for groups that seemed to have unassigned partitions (w.unowned). It sends DescribeGroups to
@@ -104,10 +110,10 @@ func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*E
 
 		// Keep in w.unowned only the partitions that are still unassigned.
 		left := 0
-		for topic, list := range w.unowned[e] {
-			list = slices.DeleteFunc(list, func(p int32) bool { return !e.Description.subscription.lacksOwner(topic, p) })
-			w.unowned[e][topic] = list
-			left += len(list)
+		for topic, before := range w.unowned[e] {
+			rest := e.Description.subscription.withoutOwner(topic, before)
+			w.unowned[e][topic] = rest
+			left += rest.count()
 		}
 		return left == 0
 	}), nil
@@ -118,9 +124,9 @@ func (w *ownerWatch) report(e *Explanation) {
 	u := Unowned{SubscriptionsDiffer: s.differs, Misassigned: s.hasMisassigned, StaticMembers: s.hasStatic}
 
 	for _, topic := range s.topics {
-		count := len(w.unowned[e][topic])
-		u.add(topic, count, w.how)
-		u.WholeTopic = u.WholeTopic || count > 0 && len(s.owned[topic]) == 0
+		count := w.unowned[e][topic.name].count()
+		u.add(topic.name, count, w.how)
+		u.WholeTopic = u.WholeTopic || count > 0 && len(topic.owned) == 0
 	}
 
 	e.Description.Unowned = u

@@ -3,8 +3,10 @@ package inspect
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"maps"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -35,47 +37,23 @@ func (s *SomePartitions) add(topic string, count int, how detail) {
 	}
 }
 
-// A subscription says which topics a stable group uses. checkTopics and checkOwners need it to find missing topics, and
-// partitions that are assigned to no member.
-type subscription struct {
-	topics      []string // sorted
-	isTruncated bool     // the group has more topics than are listed here
-	inUse       []string // the topics of which a member has partitions
-	// owned lists the assigned partitions by topic (see [kafkawire.GroupAssignment]). It is set only for a classic group,
-	// whose assignment is computed by a member and not by the broker.
-	owned map[string][]int32
-
-	differs, hasMisassigned, hasStatic bool
-}
-
-func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
-	const maxTopicName = 249
-
-	a := g.Assignment
-	s := &subscription{isTruncated: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasMisassigned: a.Misassigned}
-	s.hasStatic = slices.ContainsFunc(g.Members, func(m kafkawire.GroupMember) bool { return m.InstanceID != "" })
-
-	s.topics = slices.Clone(a.InternalTopics)
-	for _, topic := range a.Topics {
-		if _, isSubscribed := a.Owned[topic.Name]; isSubscribed || a.Owned == nil {
-			s.topics = append(s.topics, topic.Name)
-		}
-		if topic.Partitions > 0 {
-			s.inUse = append(s.inUse, topic.Name)
-		}
-	}
-
-	slices.Sort(s.topics)
-	s.topics = slices.DeleteFunc(slices.Compact(s.topics), func(name string) bool { return len(name) > maxTopicName })
-	return s
-}
-
-// topicSizes holds the partition counts of topics, by name. The counts are 0 for a topic that doesn't exist, or that
-// coordsvc isn't authorized to describe.
-type topicSizes map[string]struct {
+// A topicSize holds the partition counts of a topic. The counts are 0 for a topic that doesn't exist, or that coordsvc
+// isn't authorized to describe.
+type topicSize struct {
 	all, leaderless int
 	isMissing       bool // Kafka says that the topic doesn't exist
+	notSeen         *Gap // why the topic could not be read, or nil
 }
+
+// topicSizes holds the sizes of topics by name.
+type topicSizes map[string]topicSize
+
+// These limits keep each Metadata response small, and the broker's work for it short.
+const (
+	topicsPerRead      = 1_000
+	partitionsPerRead  = 20_000 // judging by the assignments; a larger topic gets a request of its own
+	parallelTopicReads = 3
+)
 
 func readingGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the group reads all of its topics", Cause: why}
@@ -86,40 +64,22 @@ var tooManyTopics = readingGap(Cause{
 	suggestion: &suggest.HealthCheck,
 })
 
-var tooManyKeys = &Gap{
-	Kind: GapDescription, Fact: "whether the groups read all of their topics",
-	Cause: Cause{Text: fmt.Sprintf("explain at most %d groups in one call", MaxDetailed)},
-}
-
 // checkTopics looks for reasons why a stable group can't consume its topics: a missing topic, a leaderless partition, or a
-// classic group's unassigned partition. If it can't read the topics, or if the [Question] has more than [MaxDetailed]
-// keys, it records that in [Explanation.ReadingNotSeen].
+// classic group's unassigned partition. If it can't read a topic, it records that in [Explanation.ReadingNotSeen] of the
+// groups that use it.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
-	var names []string
 	for n := range all {
-		switch d := all[n].Description; {
-		case d == nil:
-		case d.subscription != nil:
+		if all[n].hasSubscription() {
 			groups = append(groups, &all[n])
-			names = append(names, d.subscription.topics...)
-		case !how.full && d.State == "Stable":
-			all[n].ReadingNotSeen = tooManyKeys
 		}
 	}
-	if names == nil {
+	if groups == nil {
 		return
 	}
 
 	ctx = reads.Optional(ctx)
-	sizes, err := i.readSizes(ctx, view, names)
-	if err != nil {
-		for _, e := range groups {
-			e.ReadingNotSeen = readingGap(failed(err))
-		}
-		return
-	}
-
+	sizes := i.readSizes(ctx, view, topicBatches(groups))
 	i.checkOwners(ctx, groups, sizes, how)
 
 	for _, e := range groups {
@@ -129,13 +89,15 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 		}
 
 		for _, topic := range d.subscription.topics {
-			d.Leaderless.add(topic, sizes[topic].leaderless, how)
+			size := sizes[topic.name]
+			e.ReadingNotSeen = cmp.Or(e.ReadingNotSeen, size.notSeen)
+			d.Leaderless.add(topic.name, size.leaderless, how)
 
 			// A group may subscribe to a topic that has yet to be created, which is usually harmless. Report a missing topic
 			// only if the group has nothing at all to read, or if its members still own partitions of that topic.
-			isNeeded := d.Unassigned || slices.Contains(d.subscription.inUse, topic)
-			if sizes[topic].isMissing && isNeeded {
-				d.Missing.add(topic, 1, how)
+			isNeeded := d.Unassigned || topic.assigned > 0
+			if size.isMissing && isNeeded {
+				d.Missing.add(topic.name, 1, how)
 			}
 		}
 		if d.subscription.isTruncated {
@@ -144,46 +106,105 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 	}
 }
 
-func (i *Inspector) readSizes(ctx context.Context, view *View, names []string) (topicSizes, error) {
+// topicBatches divides the groups' topics among Metadata requests. Each topic is in one batch.
+func topicBatches(groups []*Explanation) (batches [][]string) {
+	assigned := map[string]int{}
+	for _, e := range groups {
+		for _, topic := range e.Description.subscription.topics {
+			assigned[topic.name] = max(assigned[topic.name], int(topic.assigned))
+		}
+	}
+
+	var sum int
+	for _, name := range slices.Sorted(maps.Keys(assigned)) {
+		last := len(batches) - 1
+		sum += assigned[name]
+		if last < 0 || len(batches[last]) == topicsPerRead || sum > partitionsPerRead {
+			batches = append(batches, []string{name})
+			sum = assigned[name]
+		} else {
+			batches[last] = append(batches[last], name)
+		}
+	}
+	return batches
+}
+
+// readSizes returns the size of each topic in the batches, or why it is unknown.
+func (i *Inspector) readSizes(ctx context.Context, view *View, batches [][]string) topicSizes {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
 
-	m, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
-		return readWithoutCreating(ctx, lease, names)
-	})
-	if err != nil {
-		return nil, err
+	var mu sync.Mutex
+	all := topicSizes{}
+	read := func(names []string) error {
+		sizes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (topicSizes, error) {
+			m, err := readWithoutCreating(ctx, lease, names)
+			if err != nil {
+				return nil, err
+			}
+			return sizesOf(m, view.Evidence), nil
+		})
+		mu.Lock()
+		defer mu.Unlock()
+		maps.Copy(all, sizes)
+		return err
+	}
+	fail := func(names []string, err error) {
+		unread := topicSize{notSeen: readingGap(failed(err))}
+		mu.Lock()
+		defer mu.Unlock()
+		for _, name := range names {
+			all[name] = unread
+		}
 	}
 
+	var reading sync.WaitGroup
+	turns := make(chan struct{}, parallelTopicReads)
+	for _, names := range batches {
+		turns <- struct{}{}
+		reading.Go(func() {
+			defer func() { <-turns }()
+			tryBatch(names, read, fail)
+		})
+	}
+	reading.Wait()
+	return all
+}
+
+func sizesOf(m *metadata, evidence *partitions.Evidence) topicSizes {
 	const reportsDenials kafkawire.Version = 5 // before Kafka 1.0, a topic that an ACL hides looks missing
 
 	sizes := topicSizes{}
 	reader := partitions.Reader{Release: m.release, Running: m.running}
 	for _, topic := range m.Topics {
-		size := sizes[topic.Name]
-		size.all = len(topic.Partitions)
+		size := topicSize{all: len(topic.Partitions)}
 		size.isMissing = topic.ErrorCode == kafkawire.ErrUnknownTopicOrPartition && m.release.Metadata >= reportsDenials
 		for n := range topic.Partitions {
-			if p := reader.Read(&topic.Partitions[n]); p.LacksLeader(view.Evidence) {
+			if p := reader.Read(&topic.Partitions[n]); p.LacksLeader(evidence) {
 				size.leaderless++
 			}
 		}
-		sizes[topic.Name] = size
+		sizes[strings.Clone(topic.Name)] = size // a copy, so that the name doesn't keep the response in memory
 	}
-
-	return sizes, nil
+	return sizes
 }
+
+// countedTopics is a Metadata response of which only the counts of partitions are kept.
+type countedTopics struct{ *kafkawire.MetadataResponse }
+
+// Transient tells the memory accounting in package reads that this response is dropped right after decoding.
+func (countedTopics) Transient() {}
 
 // readWithoutCreating requests Metadata for the topics, but leaves out any that this broker might create as a side
 // effect. If no topic remains, it sends nothing and returns an empty response.
 func readWithoutCreating(ctx context.Context, lease *pool.Lease, names []string) (*metadata, error) {
 	const forbidsCreation kafkawire.Version = 4
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if !speaks(lease, kafkawire.APIKeyMetadata, internalTopicsByName) {
-		names = slices.DeleteFunc(names, IsInternal)
+		names = slices.DeleteFunc(slices.Clone(names), IsInternal)
 	}
 	if len(names) == 0 || !speaks(lease, kafkawire.APIKeyMetadata, forbidsCreation) {
 		return new(metadata), nil
 	}
-	return readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: names})
+	m := new(metadata)
+	return m, m.exchange(ctx, lease, &kafkawire.MetadataRequest{Topics: names}, countedTopics{&m.MetadataResponse})
 }

@@ -37,14 +37,14 @@ func stuckCheckGap(t kafkawire.KeyType, why Cause) *Gap {
 type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error)
 
 // checkTransactions sets Description.Blocked for the keys that have a stuck transaction.
-func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation) {
+func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation, how detail) {
 	t := view.Topics[0].KeyType
 	tooMany := stuckCheckGap(t, tooManyGroups)
 	var candidates []*Explanation
 	for n := range all {
 		e := &all[n]
 		mayBePending := t == kafkawire.KeyTypeGroup && e.needsOffsetCheck(view)
-		if mayBePending && len(all) > maxOffsetChecks {
+		if mayBePending && !how.checksOffsets {
 			e.DescriptionNotSeen = tooMany
 		} else if mayBePending || t == kafkawire.KeyTypeTransaction && e.Description.isEnding() {
 			candidates = append(candidates, e)
