@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -46,10 +48,40 @@ type sharedProblem struct {
 
 	example *coordsvcv1.Explanation
 	keys    []string
+	damaged map[int32][]int32 // the partitions of the keys for which isInDamagedPartition is true, by leader
 }
 
 func isAbsent(e *coordsvcv1.Explanation) bool {
 	return e.GetDescription() != nil && !e.GetDescription().GetExists()
+}
+
+// isInDamagedPartition reports whether a broker that seems healthy rejects the key's whole partition.
+func isInDamagedPartition(e *coordsvcv1.Explanation) bool {
+	p := e.GetPartition()
+	isLeader := func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == p.GetLeader() }
+	return e.GetFinding() == "NOT_SERVING" && p.GetHealth() == "NOT_SERVED" && !slices.ContainsFunc(e.GetBrokerHealth(), isLeader)
+}
+
+// label returns what the heading says about the keys. The finding SERVING would read as healthy there.
+func (p *sharedProblem) label() string {
+	if p.finding == "SERVING" {
+		return english.Form(len(p.keys), "needs", "need") + " attention"
+	}
+	return p.finding
+}
+
+// printDamaged names the damaged partitions of each broker, unless the example has named the only one.
+func (p *sharedProblem) printDamaged(w io.Writer) {
+	var parts []string
+	var count int
+	for _, leader := range slices.Sorted(maps.Keys(p.damaged)) {
+		indexes := slices.Compact(slices.Sorted(slices.Values(p.damaged[leader])))
+		parts = append(parts, fmt.Sprintf("%s on broker %d", nodesText(indexes), leader))
+		count += len(indexes)
+	}
+	if count > 1 {
+		printf(w, "The same applies to each of these %d partitions: %s.\n", count, strings.Join(parts, "; "))
+	}
 }
 
 func (p *sharedProblem) urgency() int { return slices.Index(findingsByUrgency, p.finding) }
@@ -64,18 +96,21 @@ func sharedProblems(results []*coordsvcv1.CoordinatorResult) (list []*sharedProb
 		}
 
 		kind := problemKind{e.GetFinding(), e.GetAdvice()}
-		if kind.finding == "NOT_ALLOWED" { // its advice names the key
+		if kind.finding == "NOT_ALLOWED" || isInDamagedPartition(e) { // the advice names the key, or its partition
 			kind.advice = ""
 		}
 		if kind.finding == "SERVING" && isAbsent(e) {
 			kind.finding = notFound
 		}
 		if known[kind] == nil {
-			known[kind] = &sharedProblem{problemKind: kind, example: e}
+			known[kind] = &sharedProblem{problemKind: kind, example: e, damaged: map[int32][]int32{}}
 			list = append(list, known[kind])
 		}
 		if isAbsent(known[kind].example) && !isAbsent(e) {
 			known[kind].example = e
+		}
+		if p := e.GetPartition(); isInDamagedPartition(e) {
+			known[kind].damaged[p.GetLeader()] = append(known[kind].damaged[p.GetLeader()], p.GetPartition())
 		}
 		known[kind].keys = append(known[kind].keys, displayKey(keytext.Shorten(result.GetKey(), maxKeyInSummary)))
 	}
@@ -105,13 +140,14 @@ func printExplanationSummary(w io.Writer, t coordsvcv1.KeyType, results []*coord
 	}
 	for i, p := range problems {
 		const maxNames = 3
-		printf(w, "\n%s (%s): %s\n", english.Count(len(p.keys), keyNouns[t]), p.finding, english.Some(p.keys, maxNames, len(p.keys)))
+		printf(w, "\n%s (%s): %s\n", english.Count(len(p.keys), keyNouns[t]), p.label(), english.Some(p.keys, maxNames, len(p.keys)))
 		printf(w, "%s%s\n", english.Form(len(p.keys), "", "For example: "), p.example.GetMessage())
 
 		nextHasSameAdvice := i+1 < len(problems) && problems[i+1].example.GetAdvice() == p.example.GetAdvice()
 		if !nextHasSameAdvice {
 			printAdvice(w, p.example, once{})
 		}
+		p.printDamaged(w)
 	}
 }
 
@@ -123,7 +159,7 @@ var keyNouns = map[coordsvcv1.KeyType]string{
 
 // printHealthyKeys prints one line for the keys without a problem, if there are any.
 func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) {
-	var healthy, unchecked int
+	var healthy, unchecked, cutShort int
 	for _, result := range results {
 		e := result.GetExplanation()
 		if isAffected(e) {
@@ -132,6 +168,8 @@ func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.C
 		healthy++
 		if e.GetDescription().GetState() == "" && t != coordsvcv1.KeyType_SHARE { // share partitions have no state
 			unchecked++
+		} else if hasGap(e, retryMoreTime) || hasGap(e, retryLater) {
+			cutShort++
 		}
 	}
 	if healthy == 0 {
@@ -139,9 +177,12 @@ func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.C
 	}
 
 	printf(w, "%s of %s %s a working coordinator", english.Number(healthy), english.Count(len(results), keyNouns[t]), english.Form(healthy, "has", "have"))
-	if unchecked > 0 {
+	switch {
+	case unchecked > 0:
 		printf(w, ", but coordsvc could not check the state of %s.\n", english.Count(unchecked, keyNouns[t]))
-	} else {
+	case cutShort > 0:
+		printf(w, ", but coordsvc could not finish the checks of %s.\n", english.Count(cutShort, keyNouns[t]))
+	default:
 		printf(w, " and no known problem.\n")
 	}
 }

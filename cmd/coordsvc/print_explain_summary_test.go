@@ -86,3 +86,18 @@ func TestSummaryOfExplanationsShortensALongKey(t *testing.T) {
 	printExplanationSummary(&out, coordsvcv1.KeyType_GROUP, results)
 	require.Less(t, out.Len(), 500)
 }
+
+func TestSummaryOfExplanationsHasOneBlockForManyDamagedPartitions(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		layout := democluster.Layout{Brokers: 3, Groups: democluster.Names(400)}
+		for p := range int32(20) {
+			layout.Damaged = append(layout.Damaged, p)
+		}
+		got := n.startLayout(t, layout).run(t, append([]string{"explain"}, layout.Groups...)...)
+		require.Equal(t, 1, strings.Count(got.out, "(NOT_SERVING)"), got.out)
+		require.Contains(t, got.out, "each of these 20 partitions: 0 3 6 9 12 15 18 on broker 1; 1 4 ")
+		require.NotContains(t, got.out, "(SERVING)")
+	})
+}
