@@ -18,7 +18,7 @@ import (
 type explainCmd struct {
 	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
-	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, or if Kafka doesn't report its state."`
+	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, if Kafka doesn't report its state, or if a check was cut short. Above 500 groups, make further calls to check their offsets."`
 
 	Keys []string `arg:"" name:"key" help:"The keys. Pass - to read them from standard input, one per line."`
 
@@ -32,11 +32,14 @@ func (explainCmd) Help() string {
     coordsvc explain orders
     coordsvc explain -t transaction -o json billing-1
     coordsvc explain --strict orders && echo healthy
-    coordsvc keys -b 2 -o name | coordsvc explain -
+    coordsvc keys -o name | coordsvc explain --strict -
+    coordsvc explain - < groups.txt
 
 The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It also says why a client is stuck, if Kafka reports the cause. Above 20 keys, it prints each distinct problem once, with the worst last. It never creates an internal topic.
 
-Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist or has a problem; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+In an outage, read the keys from a file, because Kafka can't list those that have no coordinator.
+
+Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist, has a problem or could not be checked in full; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run explains the keys.
@@ -48,8 +51,16 @@ func (c *explainCmd) Run(inv *invocation) error {
 	printHints(inv.err, keys)
 
 	var resp *coordsvcv1.FindCoordinatorsResponse
+	var laterFailure error
 	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
-		resp, err = api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, Explain: true})
+		explain := func(keys []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
+			return api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: keys, Timeout: timeout, Explain: true})
+		}
+		resp, err = explain(texts(keys))
+		if err == nil && c.Strict {
+			laterFailure = finishChecks(resp, explain, inv.err)
+			return ctx.Err()
+		}
 		return err
 	})
 	if err != nil {
@@ -62,6 +73,11 @@ func (c *explainCmd) Run(inv *invocation) error {
 		return err
 	}
 
+	if c.Strict {
+		if err := uncheckedFailure(c.Type.api, resp.GetResults(), laterFailure); err != nil {
+			return err
+		}
+	}
 	for _, result := range resp.GetResults() {
 		if !c.passes(result.GetExplanation()) {
 			return &failure{code: exitFailed} // the output says what is wrong

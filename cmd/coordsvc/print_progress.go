@@ -50,12 +50,10 @@ func (p *progress) showWhileWaiting(done, failed int) func() {
 func (p *progress) say(text string) { fmt.Fprintln(p.w, "coordsvc: "+text) }
 
 func (p *progress) show(done, failed int, stopped <-chan struct{}) {
-	ticker := time.NewTicker(progressEvery)
-	defer ticker.Stop()
 	shown := false
 	for {
 		select {
-		case <-ticker.C:
+		case <-time.After(progressEvery - time.Since(p.began)%progressEvery): // each of many calls may be shorter than that
 			if elapsed := time.Since(p.began); elapsed >= progressAfter {
 				fmt.Fprint(p.w, "\r\x1b[K"+progressLine(done, p.total, failed, elapsed))
 				shown = true
