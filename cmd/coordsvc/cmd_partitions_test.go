@@ -67,6 +67,7 @@ func TestTotalsAgreeWithTheListsOfKeysInEveryFormat(t *testing.T) {
 			require.Len(t, resp.GetPartitions(), int(totals.GetPartitions().GetCount()))
 			require.EqualValues(t, names("partitions"), totals.GetPartitions().GetCount())
 			require.EqualValues(t, names("keys"), totals.GetGroups().GetCount())
+			require.EqualValues(t, names("keys --active"), totals.GetActiveGroups().GetCount())
 			require.EqualValues(t, names("keys -t transaction"), totals.GetTransactionalIds().GetCount())
 		}
 	})

@@ -177,12 +177,12 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 func (t *Topic) countActive(all []Keys) map[int32]uint32 {
 	active := map[int32]uint32{}
 	for _, of := range all {
-		if slices.ContainsFunc(of.List, func(group Key) bool { return group.State == "" }) {
+		if of.lacksStates() {
 			continue
 		}
 		active[of.Node] = 0
 		for _, group := range of.List {
-			if group.State == "Empty" || group.State == "Dead" {
+			if !group.IsActive() {
 				continue
 			}
 			if p := t.Of(group.ID); p != nil && p.Leader == of.Node {

@@ -79,18 +79,19 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 }
 
 // Stateless returns a [Gap] for the brokers that are too old to report the states of their groups, such as Stable or
-// Empty. Their groups can't be filtered by state. It returns nil if there is no such broker.
-func (l *Listing) Stateless() []Gap {
+// Empty. Their groups can't be filtered by state. The argument names the filters that the user would have to remove, such
+// as "the state filter". Stateless returns nil if there is no such broker.
+func (l *Listing) Stateless(filters []string) []Gap {
 	var nodes []int32
 	for _, of := range l.lists {
-		if len(of.List) > 0 && of.List[0].State == "" {
+		if of.lacksStates() {
 			nodes = append(nodes, of.Node)
 		}
 	}
 	if nodes == nil {
 		return nil
 	}
-	why := Cause{Text: "this broker doesn't report states, which need ListGroups v4; remove the state filter"}
+	why := Cause{Text: "this broker doesn't report states, which need ListGroups v4; remove " + english.And(filters)}
 	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
 }
 
