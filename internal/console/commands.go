@@ -59,6 +59,7 @@ func (p *page) copies(name, path string, req request, resp proto.Message) *copie
 // requestFlags has the flag of the commands for each request field that a page can set.
 var requestFlags = []struct{ field, flag string }{
 	{"keyType", "--type"}, {"nodeIds", "--broker"}, {"partitions", "--partition"}, {"contains", "--contains"}, {"states", "--state"},
+	{"active", "--active"},
 	{"ignoreTopics", "--ignore-topic"}, {"ignoreBrokers", "--ignore-broker"}, {"ignoreQuorum", "--ignore-quorum"},
 	{"ignorePartitionCount", "--ignore-partition-count"}, {"racks", "--rack"},
 }

@@ -17,7 +17,7 @@ import (
 var formFields = map[string][]string{
 	"lookup":     {"keys", "key", "keyType"}, // the start page also has the exceptions
 	"explain":    {"keys", "key", "keyType"},
-	"keys":       {"keyType", "contains", "states", "nodeIds", "partitions"},
+	"keys":       {"keyType", "contains", "states", "active", "nodeIds", "partitions"},
 	"ok-to-stop": {"nodeIds", "hosts", "ignoreTopics", "ignoreBrokers", "ignoreQuorum", "ignorePartitionCount"},
 }
 

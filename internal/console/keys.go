@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name and state. The key counts
-// on other pages link to it.
+// keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name, state and
+// whether a group is active. The key counts on other pages link to it.
 type keysScreen struct {
 	Kind  *keyKind
 	Kinds []*keyKind
@@ -57,7 +57,7 @@ func (s *keysScreen) read(p *page) error {
 		return err
 	}
 
-	p.Summary = "All " + s.Kind.Noun + "s" + s.selection()
+	p.Summary = "All " + s.noun() + "s" + s.selection()
 	number, err := strconv.ParseInt(cmp.Or(p.params.Get("page"), "1"), 10, 32)
 	if err != nil || number < 1 {
 		return &refusalError{headline: "There is no such page", advice: "The page parameter must be a number, starting at 1."}
@@ -65,6 +65,14 @@ func (s *keysScreen) read(p *page) error {
 	s.page = int(number)
 	s.rows = min(int(cmp.Or(s.req.GetPageSize(), maxRows)), maxRows)
 	return nil
+}
+
+// noun returns what the page calls one of the listed keys, such as "active group".
+func (s *keysScreen) noun() string {
+	if s.req.GetActive() && s.Kind == groups {
+		return "active " + s.Kind.Noun
+	}
+	return s.Kind.Noun
 }
 
 // selection describes the filters in words, such as " on broker 2 in partition 43". It returns "" if there are none.
@@ -133,13 +141,13 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0 && !resp.GetIncomplete(); {
 	case n == 0 && complete:
-		return "No " + s.Kind.Noun + "s"
+		return "No " + s.noun() + "s"
 	case n == 0:
-		return "coordsvc could not list any " + s.Kind.Noun + "s"
+		return "coordsvc could not list any " + s.noun() + "s"
 	case complete:
-		return s.Kind.count(n)
+		return english.Count(n, s.noun())
 	default:
-		return "At least " + s.Kind.count(n)
+		return "At least " + english.Count(n, s.noun())
 	}
 }
 

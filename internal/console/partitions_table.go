@@ -23,32 +23,42 @@ type totalsTable struct {
 
 type totalsRow struct {
 	Node   int32
-	Counts []string // one for each head
+	Counts []link // one for each head
 }
 
 // Long reports whether the table would push the partitions off the screen. The page then shows it last.
 func (t totalsTable) Long() bool { return len(t.Rows) > maxFewBrokers }
 
 // newTotalsTable returns the brokers' totals. If the user has chosen a key type, it leaves out the other types' columns.
-func newTotalsTable(list []*coordsvcv1.BrokerTotals, chosen *keyKind) (table totalsTable) {
-	addColumn := func(head string, kind *keyKind, total func(*coordsvcv1.BrokerTotals) *coordsvcv1.Total) {
+func newTotalsTable(p *page, list []*coordsvcv1.BrokerTotals, chosen *keyKind) (table totalsTable) {
+	addColumn := func(head string, kind *keyKind, total func(*coordsvcv1.BrokerTotals) *coordsvcv1.Total, url func(*coordsvcv1.BrokerTotals) string) {
 		if chosen != nil && chosen != kind {
 			return
 		}
 		table.Heads = append(table.Heads, head)
 		for i, b := range list {
-			table.Rows[i].Counts = append(table.Rows[i].Counts, atLeast(int(total(b).GetCount()), !total(b).GetComplete()))
+			text := atLeast(int(total(b).GetCount()), !total(b).GetComplete())
+			table.Rows[i].Counts = append(table.Rows[i].Counts, link{text, url(b)})
 		}
 	}
+	noLink := func(*coordsvcv1.BrokerTotals) string { return "" }
 
 	for _, b := range list {
 		table.Rows = append(table.Rows, totalsRow{Node: b.GetNodeId()})
 	}
-	addColumn("Partitions led", chosen, (*coordsvcv1.BrokerTotals).GetPartitions)
-	addColumn("Groups", groups, (*coordsvcv1.BrokerTotals).GetGroups)
-	addColumn("Transactional ids", transactions, (*coordsvcv1.BrokerTotals).GetTransactionalIds)
-	addColumn("Active groups", groups, (*coordsvcv1.BrokerTotals).GetActiveGroups)
+	addColumn("Partitions led", chosen, (*coordsvcv1.BrokerTotals).GetPartitions, noLink)
+	addColumn("Groups", groups, (*coordsvcv1.BrokerTotals).GetGroups, noLink)
+	addColumn("Transactional ids", transactions, (*coordsvcv1.BrokerTotals).GetTransactionalIds, noLink)
+	addColumn("Active groups", groups, (*coordsvcv1.BrokerTotals).GetActiveGroups, p.activeGroupsLink)
 	return table
+}
+
+// activeGroupsLink returns the link to the list of a broker's active groups, or "" if none were counted.
+func (p *page) activeGroupsLink(b *coordsvcv1.BrokerTotals) string {
+	if b.GetActiveGroups().GetCount() == 0 {
+		return ""
+	}
+	return p.Link("keys", "nodeIds", b.GetNodeId(), "active", true)
 }
 
 // A choice is one of several links that switch between the views of a page.

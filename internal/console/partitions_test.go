@@ -106,6 +106,28 @@ func TestPartitionsPageShowsTheTotalsOfEachBroker(t *testing.T) {
 	}
 }
 
+func TestTotalsLinkToTheActiveGroups(t *testing.T) {
+	const activeLinks = `href="(keys[^"]*active[^"]*)"`
+	simulateCluster(t, democluster.Scene("prod-eu"), func(t *testing.T, c client) {
+		links := c.get("partitions").findAll(activeLinks)
+		require.Len(t, links, 3)
+
+		page := c.get(links[1])
+		page.requireText(t, http.StatusOK, "662 active groups on broker 2", "--broker 2 --active", "active=true")
+		for _, button := range []string{"Next page", "Check again"} {
+			next := c.press(page, button, nil)
+			next.requireText(t, http.StatusOK, "662 active groups on broker 2")
+			require.Contains(t, next.html, `name="active" value="true" checked`)
+			require.Equal(t, 1, strings.Count(next.html, `name="active"`), "a hidden field would keep the filter after the box is cleared")
+		}
+
+		c.get("keys?active=true&keyType=TRANSACTION").requireText(t, http.StatusBadRequest, "Only groups can be active")
+	})
+	simulateCluster(t, democluster.Scene("outage"), func(t *testing.T, c client) {
+		require.Len(t, c.get("partitions").findAll(activeLinks), 2, "broker 2 is down, so it has no list")
+	})
+}
+
 func TestPartitionsPageSaysIfAPreferredLeaderElectionWouldMoveLeaders(t *testing.T) {
 	for totals, want := range map[string]string{
 		`{"partitionsNotPreferred":1},{}`:                            "1 partition isn't led by its",
