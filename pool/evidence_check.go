@@ -30,33 +30,26 @@ func (c *Cluster) checkAdvertised(k, refresh *task, known int64) {
 
 	ours := newRereader(c)
 	c.checkEachBroker(k, others[:min(len(others), maxBackgroundDials)], func(b *broker) {
-		reported := c.offsetBeforeLogin(b)
+		c.checkCluster(b.activity.untilNegotiated, b)
+		reported := b.activity.negotiatedOffset.Load()
 		if known > 0 && reported > known && ours.isBehind(b, reported) {
 			c.checkCluster(c.base, b)
 		}
 	})
 }
 
-// compareBootstrap compares the offsets at the unchecked bootstrap addresses with the known one, in the background. Callers
-// wait for these logins anyway, so only a gap that is large enough to be evidence is worth a second reading.
-func (c *Cluster) compareBootstrap(unchecked []*broker, known int64) {
-	if known <= 0 {
-		return
-	}
-	ours := newRereader(c)
-	for _, b := range unchecked {
-		c.work.Go(func() {
-			if reported := c.offsetBeforeLogin(b); reported > known+tolerance {
-				ours.isBehind(b, reported)
-			}
-		})
-	}
-}
-
-// offsetBeforeLogin waits until the first dial to b has read an offset, and returns it. It returns 0 if the dial fails.
-func (c *Cluster) offsetBeforeLogin(b *broker) int64 {
-	c.checkCluster(b.activity.untilNegotiated, b)
-	return b.activity.negotiatedOffset.Load()
+// checkBootstrapAddress checks b's cluster, and meanwhile compares its offset with the known one. Callers wait for this
+// login anyway, so only a gap that is large enough to be evidence is worth a second reading.
+func (c *Cluster) checkBootstrapAddress(b *broker, known int64, ours *rereader) {
+	negotiating, cancel := context.WithCancel(b.activity.untilNegotiated)
+	defer cancel()
+	c.work.Go(func() {
+		<-negotiating.Done()
+		if reported := b.activity.negotiatedOffset.Load(); known > 0 && reported > known+tolerance {
+			ours.isBehind(b, reported)
+		}
+	})
+	c.checkCluster(c.base, b)
 }
 
 // A rereader asks a connected broker for its offset again, because another offset may be ahead only because it was read
