@@ -106,28 +106,56 @@ func TestBrokersCommandShowsTheStateAndAPIVersionsOfEachBroker(t *testing.T) {
 	})
 }
 
-func TestBrokersCommandOmitsAdviceOnceABrokerHasRecovered(t *testing.T) {
+func TestBrokersCommandOmitsAnErrorFromBeforeTheBrokerCameUp(t *testing.T) {
 	failedAt := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.Local)
-	const (
-		up         = coordsvcv1.BrokerState_BROKER_STATE_UP
-		down       = coordsvcv1.BrokerState_BROKER_STATE_DOWN
-		withAdvice = "BROKER_UNREACHABLE: k1:9092: refused: start Kafka (2026-03-01 12:00:00)"
-	)
+	const line = "Last error of broker 0: BROKER_UNREACHABLE: k1:9092: refused: start Kafka (2026-03-01 12:00:00)"
 
 	for name, c := range map[string]struct {
-		state       coordsvcv1.BrokerState
-		since       time.Time
-		cause, want string
+		state     coordsvcv1.BrokerState
+		since     time.Duration // from the error to the change of state
+		dnsFailed bool
+		isShown   bool
 	}{
-		"up again":          {up, failedAt.Add(time.Minute), "refused", "BROKER_UNREACHABLE: refused (2026-03-01 12:00:00)"},
-		"an error while up": {up, failedAt.Add(-time.Minute), "refused", withAdvice},
-		"still down":        {down, failedAt.Add(time.Second), "refused", withAdvice},
+		"up again":                     {state: coordsvcv1.BrokerState_BROKER_STATE_UP, since: time.Minute},
+		"works again, but is not used": {state: coordsvcv1.BrokerState_BROKER_STATE_UNTRIED, since: time.Minute},
+		"waits for DNS":                {state: coordsvcv1.BrokerState_BROKER_STATE_UNTRIED, since: time.Second, dnsFailed: true, isShown: true},
+		"up, but new connections fail": {state: coordsvcv1.BrokerState_BROKER_STATE_UP, since: -time.Minute, isShown: true},
+		"suspect":                      {state: coordsvcv1.BrokerState_BROKER_STATE_SUSPECT, since: time.Second, isShown: true},
+		"down":                         {state: coordsvcv1.BrokerState_BROKER_STATE_DOWN, since: time.Second, isShown: true},
 	} {
-		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", Cause: c.cause, Time: timestamppb.New(failedAt)}
-		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(c.since), LastError: last}
+		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", DnsFailed: c.dnsFailed, Time: timestamppb.New(failedAt)}
+		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(failedAt.Add(c.since)), LastError: last}
 
 		var out strings.Builder
 		printBrokers(&out, &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{broker}})
-		require.Contains(t, out.String(), c.want, name)
+		if c.isShown {
+			require.Contains(t, out.String(), line, name)
+		} else {
+			require.NotContains(t, out.String(), "Last error", name)
+		}
 	}
+}
+
+func TestBrokersCommandShowsOnlyTheErrorOfThePresentOutage(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		stubs := n.stubs(t, 3)
+		s := &stage{network: n, brokers: "--kafka-brokers=" + stubs[0].Addr()}
+		s.serve(t)
+		brokersLater := func(flags ...string) string {
+			time.Sleep(time.Minute)
+			return s.runViaService(t, append([]string{"brokers"}, flags...)...).out
+		}
+		require.NotContains(t, brokersLater(), "Last error")
+
+		stubs[1].Down()
+		require.Contains(t, brokersLater(), "Last error of broker 2")
+
+		stubs[1].Up()
+		require.NotContains(t, brokersLater(), "Last error")
+		require.Contains(t, brokersLater("-o", "json"), "connection refused")
+
+		stubs[1].Down()
+		require.Contains(t, brokersLater(), "Last error of broker 2")
+	})
 }

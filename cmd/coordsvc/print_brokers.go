@@ -77,9 +77,11 @@ func healthLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 	return lines
 }
 
+// errorLines returns a line for the last error of each broker. It skips an error from before the broker came up, which
+// would distract from the present outage.
 func errorLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 	for _, b := range resp.GetBrokers() {
-		if b.GetLastError() == nil {
+		if b.GetLastError() == nil || cameUpAfterError(b) {
 			continue
 		}
 
@@ -87,10 +89,23 @@ func errorLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 		if b.GetNodeId() < 0 {
 			who = addressText(b)
 		}
-		lines = append(lines, "Last error of "+who+": "+brokerErrorText(b))
+		lines = append(lines, "Last error of "+who+": "+lastErrorText(b.GetLastError()))
 	}
 
 	return lines
+}
+
+// cameUpAfterError reports whether a broker has recovered since its last error. A broker can also be up and have a newer
+// error, if its open connections work and new ones fail. For a broker that is down or suspect, the result is false,
+// because the error that caused this state is also older than the state.
+func cameUpAfterError(b *coordsvcv1.Broker) bool {
+	last := b.GetLastError()
+	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
+	// A bootstrap address that works again is untried while coordsvc doesn't need it. So is an address that waits for DNS.
+	isUnused := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED && !last.GetDnsFailed()
+	errorIsOlder := last.GetTime().AsTime().Before(b.GetStateSince().AsTime())
+
+	return (isUp || isUnused) && errorIsOlder
 }
 
 // brokerHealthText returns the HEALTH cell of a broker. It returns "" for a negative node id, which marks an address
@@ -179,25 +194,9 @@ func saslText(b *coordsvcv1.Broker) string {
 	}
 }
 
-// brokerErrorText formats a broker's last error. If the broker has come up since then, the text gives only the cause and
-// no advice, because nothing is left to fix.
-func brokerErrorText(b *coordsvcv1.Broker) string {
-	e := b.GetLastError()
-	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
-	hasRecovered := e != nil && isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
-	if hasRecovered {
-		return errorText(e, e.GetCause())
-	}
-	return lastErrorText(e)
-}
-
 func lastErrorText(e *coordsvcv1.BrokerError) string {
 	if e == nil {
 		return none
 	}
-	return errorText(e, e.GetMessage())
-}
-
-func errorText(e *coordsvcv1.BrokerError, text string) string {
-	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), text, e.GetTime().AsTime().Local().Format(time.DateTime))
+	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), e.GetMessage(), e.GetTime().AsTime().Local().Format(time.DateTime))
 }
