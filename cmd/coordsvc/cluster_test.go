@@ -110,7 +110,7 @@ func TestLookupPrintsAllResultsButExitsWithCode1WhenAKeyFails(t *testing.T) {
 	require.Contains(t, got.out, "secret  GROUP_AUTHORIZATION_FAILED\n")
 	require.Contains(t, got.out, ": coordsvc explain secret\n")
 	require.Contains(t, got.out, "\n   1  failed\n")
-	require.Empty(t, got.err, "stderr must not repeat the error in the table")
+	require.Equal(t, sameFlagsHint+"\n", got.err, "stderr must not repeat the error in the table")
 
 	got = coordsvc(t, "lookup", brokers, "-o", "json", "orders", "secret")
 	require.Equal(t, exitFailed, got.code)

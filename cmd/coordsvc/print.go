@@ -20,6 +20,10 @@ import (
 )
 
 func isTerminal(stream any) bool {
+	if w, ok := stream.(*hintingWriter); ok {
+		stream = w.stream
+	}
+
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
