@@ -20,10 +20,12 @@ import (
 func TestKafkaRepairForAddedPartitionsKeepsCommittedOffsets(t *testing.T) {
 	testenv.RequireFullRun(t)
 	t.Parallel()
+	shells := map[string]string{"2.8.2": "sh", "4.4.0": "zsh"}
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			kafkatest.RequireReal(t, version)
+			requirePrograms(t, shells[version])
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: len(brokers), Partitions: 4}))
 			o.placeTopic("orders", brokers)
 			newWorkload(o, "orders").write("orders", 20)
@@ -48,7 +50,7 @@ func TestKafkaRepairForAddedPartitionsKeepsCommittedOffsets(t *testing.T) {
 			require.GreaterOrEqual(t, n, 0)
 			require.Contains(t, explained[n].GetExplanation().GetAdvice(), "repairs.md#partitions-were-added-to-an-internal-topic")
 
-			term := newTerminal(o)
+			term := newTerminal(o, shells[version])
 			term.run(blockWith(t, repairsPage, ">offsets.csv"))
 			term.run(blockWith(t, repairsPage, "--delete"))
 			o.restartWithNewPartitionCount()

@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -24,7 +23,11 @@ var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 // cluster and a service that it starts.
 func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash", "curl", "jq")
+	inZshAnd(t, "bash", documentedCommandsSucceed)
+}
+
+func documentedCommandsSucceed(t *testing.T, sh string) {
+	requirePrograms(t, "curl", "jq")
 	cluster, err := democluster.Start(democluster.Scene("staging"))
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
@@ -59,7 +62,7 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 		"pageSize=1000", "pageSize=7",
 	).Replace("restart() { :; }\n" + inRepository.ReplaceAllString(script.String(), ""))
 
-	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
+	cmd := shellCommand(t.Context(), sh, "-euo", "pipefail", "-c", commands)
 	cmd.Dir = dir
 	cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders", "PATH=" + dir + ":" + os.Getenv("PATH")})
 	out, err := cmd.CombinedOutput()
@@ -201,8 +204,11 @@ func anchorsOf(t *testing.T, document string) []string {
 // shell without pipefail, where a pipe hides the failure of its first command.
 func TestDocumentedCurlScriptsFailIfTheRESTCallFails(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash", "curl", "jq")
+	inZshAnd(t, "bash", curlScriptsFailWithTheCall)
+}
 
+func curlScriptsFailWithTheCall(t *testing.T, sh string) {
+	requirePrograms(t, "curl", "jq")
 	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, `{"code":14,"message":"no broker is reachable"}`, http.StatusServiceUnavailable)
 	}))
@@ -213,7 +219,7 @@ func TestDocumentedCurlScriptsFailIfTheRESTCallFails(t *testing.T) {
 
 	for _, part := range []string{"{verdict, summary}", "pageToken=", "${GROUP:?}", "groups.txt"} {
 		recipe := strings.ReplaceAll(blockWith(t, "../docs/rest.md", part), "http://127.0.0.1:8080", failing.URL)
-		cmd := exec.CommandContext(t.Context(), "bash", "-c", recipe)
+		cmd := shellCommand(t.Context(), sh, "-c", recipe)
 		cmd.Dir = dir
 		cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders"})
 

@@ -2,7 +2,6 @@ package test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -71,11 +70,12 @@ func stepsIn(t *testing.T, text string) []step {
 // the cluster's version.
 type terminal struct {
 	t   *testing.T
+	sh  string // the shell
 	dir string
 	env []string
 }
 
-func newTerminal(o operator) *terminal {
+func newTerminal(o operator, sh string) *terminal {
 	o.t.Helper()
 	tools, err := o.cluster.Tools(o.t.Context())
 	require.NoError(o.t, err)
@@ -86,7 +86,7 @@ func newTerminal(o operator) *terminal {
 		script := "#!/bin/sh\nexec " + shell.Line(words...) + ` "$@"`
 		require.NoError(o.t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o700))
 	}
-	term := &terminal{t: o.t, dir: o.t.TempDir(), env: command().Env}
+	term := &terminal{t: o.t, sh: sh, dir: o.t.TempDir(), env: command().Env}
 	term.set("PATH", bin+":"+os.Getenv("PATH"))
 	term.set("COORDSVC_KAFKA_BROKERS", strings.Join(o.cluster.Bootstrap(), ","))
 	term.set("BROKER", o.cluster.Bootstrap()[0])
@@ -99,7 +99,7 @@ func (term *terminal) set(variable, value string) { term.env = append(term.env, 
 func (term *terminal) try(commands string) (string, error) {
 	term.t.Helper()
 	shorter := strings.ReplaceAll(commands, "--wait 10m", "--wait 3m --stable-for 0s")
-	cmd := exec.CommandContext(term.t.Context(), "sh", "-ec", blockWith(term.t, repairsPage, "elect()")+shorter)
+	cmd := shellCommand(term.t.Context(), term.sh, "-ec", blockWith(term.t, repairsPage, "elect()")+shorter)
 	cmd.Dir = term.dir
 	cmd.Env = term.env
 	out, err := cmd.CombinedOutput()

@@ -3,7 +3,6 @@ package test
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -71,8 +70,10 @@ func startClusterWithID(t *testing.T, id string) []string {
 // another cluster. Otherwise the script could approve a restart after checking the wrong cluster.
 func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "sh")
+	inZshAnd(t, "sh", recipesIgnoreVariables)
+}
 
+func recipesIgnoreVariables(t *testing.T, sh string) {
 	prod := strings.Join(startClusterWithID(t, "prod"), ",")
 	decoy := startClusterWithID(t, "decoy")
 	clusters := testenv.File(t, "file", fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))
@@ -92,7 +93,7 @@ func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 		recipe = strings.ReplaceAll(recipe, "https://coordsvc.example", url)
 
 		for _, misleading := range testenv.Size(environments[:2], environments) {
-			cmd := exec.CommandContext(t.Context(), "sh", "-ec", standIns+recipe)
+			cmd := shellCommand(t.Context(), sh, "-ec", standIns+recipe)
 			cmd.Dir = t.TempDir()
 			cmd.Env = slices.Concat(command().Env, misleading, []string{"PROGRAM=" + program})
 			out, err := cmd.CombinedOutput()

@@ -3,8 +3,8 @@ package test
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,29 +33,43 @@ kubectl() {
 
 func TestDocumentedRestartOrderEndsWithTheActiveController(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "sh", "jq")
-	script := `coordsvc() { echo "$RESPONSE"; return "$CODE"; }` + "\n" + blockWith(t, "../docs/rolling-restart.md", "activeController") + "echo $order"
+	inShells(t, []string{"sh", "bash", "zsh"}, restartOrderEndsWithTheActiveController)
+}
+
+// loopOverOrder matches the sentence that says what to write in the loop in place of the node ids.
+var loopOverOrder = regexp.MustCompile("replace `1 2 3`[^`]* with `([^`]+)`")
+
+func restartOrderEndsWithTheActiveController(t *testing.T, sh string) {
+	requirePrograms(t, "jq")
+	const page = "../docs/rolling-restart.md"
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	ids := loopOverOrder.FindSubmatch(text)
+	require.NotNil(t, ids)
+
+	loop := fmt.Sprintf(`for b in %s; do printf '(%%s)' "$b"; done`, ids[1])
+	script := `coordsvc() { echo "$RESPONSE"; return "$CODE"; }` + "\n" + blockWith(t, page, "activeController") + loop
 	// The list has an address without a node id, and a broker with two addresses.
 	const brokers = `"brokers": [{"nodeId": -1}, {"nodeId": 0}, {"nodeId": 10}, {"nodeId": 2}, {"nodeId": 2}]`
 	run := func(field, code string) (string, error) {
-		cmd := exec.CommandContext(t.Context(), "sh", "-c", script)
+		cmd := shellCommand(t.Context(), sh, "-c", script)
 		cmd.Env = append(os.Environ(), "RESPONSE={"+field+brokers+"}", "CODE="+code)
 		out, err := cmd.Output()
 		return string(out), err
 	}
 
 	for field, want := range map[string]string{
-		`"activeController": 0,`: "2 10 0\n",
-		`"activeController": 2,`: "0 10 2\n",
-		`"activeController": 7,`: "0 2 10\n", // a dedicated controller
-		"":                       "0 2 10\n",
+		`"activeController": 0,`: "(2)(10)(0)",
+		`"activeController": 2,`: "(0)(10)(2)",
+		`"activeController": 7,`: "(0)(2)(10)", // a dedicated controller
+		"":                       "(0)(2)(10)",
 	} {
 		order, err := run(field, "0")
 		require.NoError(t, err, field)
 		require.Equal(t, want, order, field)
 	}
 
-	_, err := run("", "1")
+	_, err = run("", "1")
 	require.Error(t, err, "the list may be incomplete, so the script must stop")
 }
 
@@ -63,7 +77,10 @@ func TestDocumentedRestartOrderEndsWithTheActiveController(t *testing.T) {
 // fails, even the last one. In every case, the script must leave the lock as it found it.
 func TestDocumentedRestartScriptsStopAtTheFirstFailure(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash")
+	inZshAnd(t, "bash", restartScriptsStopAtTheFirstFailure)
+}
+
+func restartScriptsStopAtTheFirstFailure(t *testing.T, sh string) {
 	for name, c := range map[string]struct {
 		scene, fails string
 		locked       bool
@@ -91,7 +108,7 @@ func TestDocumentedRestartScriptsStopAtTheFirstFailure(t *testing.T) {
 				if c.locked {
 					require.NoError(t, os.Mkdir(filepath.Join(dir, "lock"), 0o700))
 				}
-				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))
+				cmd := shellCommand(t.Context(), sh, "-c", standIns+shorter.Replace(recipe))
 				cmd.Dir, cmd.Env = dir, slices.Concat(command().Env, []string{"PROGRAM=" + program, "FAILS=" + c.fails})
 				out, err := cmd.CombinedOutput()
 

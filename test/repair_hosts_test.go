@@ -2,7 +2,6 @@ package test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -16,8 +15,11 @@ import (
 // too. So the shell function check_hosts must fail.
 func TestRepairScriptRejectsAnIncompleteListOfBrokers(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "sh", "jq")
+	inZshAnd(t, "sh", checkHostsRejectsAnIncompleteList)
+}
 
+func checkHostsRejectsAnIncompleteList(t *testing.T, sh string) {
+	requirePrograms(t, "jq")
 	brokers := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{})
 	brokers[1].Down()
 	brokers[2].Down()
@@ -29,7 +31,7 @@ func TestRepairScriptRejectsAnIncompleteListOfBrokers(t *testing.T) {
 	checkHosts := func(hosts string) (string, error) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "hosts.txt"), []byte(hosts), 0o600))
 
-		cmd := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, repairsPage, "check_hosts()")+"check_hosts")
+		cmd := shellCommand(t.Context(), sh, "-c", blockWith(t, repairsPage, "check_hosts()")+"check_hosts")
 		cmd.Dir = dir
 		cmd.Env = []string{"PATH=" + path, "BROKER=" + brokers[0].Addr(), "LOST=3"}
 		out, err := cmd.CombinedOutput()

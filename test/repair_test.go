@@ -49,7 +49,7 @@ func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
 		name string
-		run  func(t *testing.T, version string) *incident
+		run  func(t *testing.T, version, sh string) *incident
 	}{
 		{"replace a broker", replaceBroker},
 		{"replace a disk", replaceDisk},
@@ -70,7 +70,9 @@ func TestKafkaRepairs(t *testing.T) {
 			t.Run(version+"/"+repair.name, func(t *testing.T) {
 				t.Parallel()
 				kafkatest.RequireReal(t, version)
-				repair.run(t, version).requireNothingSkipped()
+				inZshAnd(t, "sh", func(t *testing.T, sh string) {
+					repair.run(t, version, sh).requireNothingSkipped()
+				})
 			})
 		}
 	}
@@ -78,8 +80,8 @@ func TestKafkaRepairs(t *testing.T) {
 
 // replaceBroker follows the documented repair for a permanently lost broker, but deliberately leaves the producers
 // running. The repair must work even if an operator forgets to stop them.
-func replaceBroker(t *testing.T, version string) *incident {
-	in := newIncident(t, kafkatest.Options{Version: version})
+func replaceBroker(t *testing.T, version, sh string) *incident {
+	in := newIncident(t, sh, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
 	in.forgetsProducers = true
 	in.followToEnd("replace-a-permanently-lost-broker")
@@ -87,13 +89,13 @@ func replaceBroker(t *testing.T, version string) *incident {
 	return in
 }
 
-func replaceDisk(t *testing.T, version string) *incident {
+func replaceDisk(t *testing.T, version, sh string) *incident {
 	twoDisks := func(b *kafkatest.Broker, properties map[string]string) {
 		properties["log.dirs"] += "," + filepath.Join(filepath.Dir(b.Log()), secondDisk)
 		// Write checkpoints often, because the broker notices the failed disk when it writes one.
 		properties["replica.high.watermark.checkpoint.interval.ms"] = "500"
 	}
-	in := newIncident(t, kafkatest.Options{Version: version, Edit: twoDisks})
+	in := newIncident(t, sh, kafkatest.Options{Version: version, Edit: twoDisks})
 	in.moveToSecondDisk("orders", "scratch", offsetsTopic)
 	in.takePartitionsOffline(in.failSecondDisk)
 	in.follow("if-the-disk-is-dead")
@@ -101,8 +103,8 @@ func replaceDisk(t *testing.T, version string) *incident {
 	return in
 }
 
-func retireBroker(t *testing.T, version string) *incident {
-	in := newIncident(t, kafkatest.Options{Version: version, Controllers: 1})
+func retireBroker(t *testing.T, version, sh string) *incident {
+	in := newIncident(t, sh, kafkatest.Options{Version: version, Controllers: 1})
 	in.takePartitionsOffline(in.loseBroker)
 	in.term.set("OTHERS", "1,2")
 	in.follow("retire-a-permanently-lost-broker")
@@ -115,8 +117,8 @@ func retireBroker(t *testing.T, version string) *incident {
 	return in
 }
 
-func addReplicas(t *testing.T, version string) *incident {
-	in := newIncident(t, kafkatest.Options{Version: version, Properties: map[string]string{"offsets.topic.replication.factor": "1"}})
+func addReplicas(t *testing.T, version, sh string) *incident {
+	in := newIncident(t, sh, kafkatest.Options{Version: version, Properties: map[string]string{"offsets.topic.replication.factor": "1"}})
 	require.Len(t, in.partition(offsetsTopic).Replicas, 1)
 	in.follow("add-replicas-to-an-internal-topic")
 	for _, topic := range in.topics() {
@@ -129,8 +131,8 @@ func addReplicas(t *testing.T, version string) *incident {
 	return in
 }
 
-func moveCoordinators(t *testing.T, version string) *incident {
-	in := newIncident(t, kafkatest.Options{Version: version})
+func moveCoordinators(t *testing.T, version, sh string) *incident {
+	in := newIncident(t, sh, kafkatest.Options{Version: version})
 	for n := range 9 {
 		request := kmsg.NewPtrInitProducerIDRequest()
 		request.TransactionalID = new(fmt.Sprint("tx-", n))
@@ -164,8 +166,8 @@ func moveCoordinators(t *testing.T, version string) *incident {
 	return in
 }
 
-func saveAndRestoreOffsets(t *testing.T, version string) *incident {
-	in := newIncident(t, kafkatest.Options{Version: version})
+func saveAndRestoreOffsets(t *testing.T, version, sh string) *incident {
+	in := newIncident(t, sh, kafkatest.Options{Version: version})
 	in.reassign("scratch", 3, 1) // the rolling restart needs a second replica
 	in.growTopic(offsetsTopic, 7)
 	in.follow("partitions-were-added-to-an-internal-topic")
@@ -205,13 +207,13 @@ type incident struct {
 	findStep step
 }
 
-func newIncident(t *testing.T, options kafkatest.Options) *incident {
+func newIncident(t *testing.T, sh string, options kafkatest.Options) *incident {
 	t.Helper()
 	options.Brokers = 3
 	options.Partitions = 3
 	options.SessionTimeout = 6 * time.Second
 	o := newOperator(t, kafkatest.Start(t, options))
-	in := &incident{operator: o, term: newTerminal(o), producers: map[string]*producer{}, furthest: map[string]int64{}}
+	in := &incident{operator: o, term: newTerminal(o, sh), producers: map[string]*producer{}, furthest: map[string]int64{}}
 	in.kraft = fileExists(in.lostPath(firstDisk + "/__cluster_metadata-0"))
 	in.term.set("LOST", strconv.Itoa(lostBrokerID))
 	for topic, replicas := range map[string][]int32{"orders": {lostBrokerID, staleBrokerID}, "scratch": {lostBrokerID}, "payments": {1, 2, 3}} {

@@ -18,7 +18,11 @@ import (
 // The test runs the commands in docs/security.md. It changes only their ports, which other programs may be using.
 func TestCommandsInSecurityDocsWork(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash", "openssl", "curl")
+	inZshAnd(t, "bash", securityCommandsWork)
+}
+
+func securityCommandsWork(t *testing.T, sh string) {
+	requirePrograms(t, "openssl", "curl")
 	text, err := os.ReadFile("../docs/security.md")
 	require.NoError(t, err)
 	var steps strings.Builder
@@ -34,7 +38,7 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	dir := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+	cmd := shellCommand(ctx, sh, "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.WaitDelay = dir, 30*time.Second // don't wait for a service that a failed script has left running
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"),
@@ -64,13 +68,16 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 
 func TestStartScriptInSecurityDocsExitsIfTheServerFailsToStart(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash")
+	inZshAnd(t, "bash", startScriptFailsWithTheServer)
+}
+
+func startScriptFailsWithTheServer(t *testing.T, sh string) {
 	start := regexp.MustCompile(`(?s)start\(\) \{.*?\n\}\n`).FindString(blockWith(t, "../docs/security.md", "start()"))
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, "bash", "-c", start+"start missing.yaml")
+	cmd := shellCommand(ctx, sh, "-c", start+"start missing.yaml")
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"),
 		"COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),

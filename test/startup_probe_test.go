@@ -11,7 +11,6 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -148,7 +147,12 @@ func wholeFunction(t *testing.T, coordsvc string) string {
 
 func runBash(t *testing.T, script string, env ...string) (string, error) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "bash", "-c", script)
+	return runInShell(t, "bash", script, env...)
+}
+
+func runInShell(t *testing.T, sh, script string, env ...string) (string, error) {
+	t.Helper()
+	cmd := shellCommand(t.Context(), sh, "-c", script)
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
@@ -194,13 +198,17 @@ func TestOnlyOneResponseFieldCanMatchTheStartupProbe(t *testing.T) {
 
 func TestDocumentedCommandForTryingTheStartupProbeWorks(t *testing.T) {
 	t.Parallel()
+	inZshAnd(t, "bash", commandForTryingTheProbeWorks)
+}
+
+func commandForTryingTheProbeWorks(t *testing.T, sh string) {
 	requirePrograms(t, "bash", "timeout", "grep")
 	cluster := startStaging(t)
 	service := serve(t, cluster.Addrs())
 	service.ready(t)
 	const kubectl = `kubectl() { while [ "$1" != -- ]; do shift; done; shift; "$@"; }` + "\n"
 	try := func(broker string) (string, error) {
-		return runBash(t, kubectl+withAddresses(t, blockWith(t, probePage, "kubectl"), service.addresses["REST"], broker))
+		return runInShell(t, sh, kubectl+withAddresses(t, blockWith(t, probePage, "kubectl"), service.addresses["REST"], broker))
 	}
 
 	out, err := try(cluster.Addrs()[0])

@@ -3,7 +3,6 @@ package test
 import (
 	"bufio"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -41,7 +40,7 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 		"--auth-token-file", testenv.File(t, "file", "oncall:"+consoletest.OnCall),
 		"--auth-policy-file", testenv.File(t, "file", `rules: [{callers: ["token:oncall"], prefixes: [orders]}]`))
 	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeCommands(t) + "coordsvc keys -o name | coordsvc explain -"
-	cmd := exec.CommandContext(t.Context(), "bash", "-exo", "pipefail", "-c", script)
+	cmd := shellCommand(t.Context(), zshInFullRun(t, "bash"), "-exo", "pipefail", "-c", script)
 	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + testenv.File(t, "file", string(ca.PEM)),
 		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall}
 	cmd.Env = append(cmd.Env, callTimeoutEnv()...)
@@ -52,7 +51,10 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 
 func TestReadmeCommandsWorkAgainstTheDemo(t *testing.T) {
 	t.Parallel()
-	requirePrograms(t, "bash")
+	inZshAnd(t, "bash", readmeCommandsWorkAgainstTheDemo)
+}
+
+func readmeCommandsWorkAgainstTheDemo(t *testing.T, sh string) {
 	demo := command("demo", "--http-address=127.0.0.1:0", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	printed, err := demo.StdoutPipe()
 	require.NoError(t, err)
@@ -65,7 +67,7 @@ func TestReadmeCommandsWorkAgainstTheDemo(t *testing.T) {
 	for !strings.HasPrefix(lines.Text(), "  export ") {
 		require.True(t, lines.Scan(), "the demo prints no export line")
 	}
-	cmd := exec.CommandContext(t.Context(), "bash", "-ex", "-c", lines.Text()+"\n"+readmeCommands(t))
+	cmd := shellCommand(t.Context(), sh, "-ex", "-c", lines.Text()+"\n"+readmeCommands(t))
 	cmd.Env = command().Env
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -100,7 +99,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700))
 	}
 	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../docs/rolling-restart.md", "systemctl"), strings.Join(w.o.cluster.Bootstrap(), ","))
-	loop := exec.CommandContext(t.Context(), "sh", "-c", recipe)
+	loop := shellCommand(t.Context(), zshInFullRun(t, "sh"), "-c", recipe)
 	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
 
 	defer w.run()()

@@ -63,6 +63,17 @@ const kafkaSection = "Brokers with TLS and a password"
 // This test runs all shell commands of docs/kubernetes.md in one shell. It needs no cluster, because scripts stand in for
 // helm and kubectl: the fake helm only renders the chart, and the fake kubectl only logs its arguments.
 func TestShellCommandsInKubernetesDocsWork(t *testing.T) {
+	for _, shell := range []string{"sh", "zsh"} {
+		t.Run(shell, func(t *testing.T) {
+			if _, err := exec.LookPath(shell); err != nil {
+				t.Skipf("this test needs %s", shell)
+			}
+			runKubernetesDocs(t, shell)
+		})
+	}
+}
+
+func runKubernetesDocs(t *testing.T, shell string) {
 	sections, commands := documented(t, "sh")
 	script := "set -e\n"
 	for _, section := range sections {
@@ -79,7 +90,7 @@ func TestShellCommandsInKubernetesDocsWork(t *testing.T) {
 			require.NoError(t, os.WriteFile(work+"/values.yaml", []byte(values[kafkaSection][0]), 0o600))
 			absolute, err := filepath.Abs(program)
 			require.NoError(t, err)
-			cmd := exec.Command("sh", "-c", script)
+			cmd := exec.Command(shell, "-c", script)
 			cmd.Dir = work
 			cmd.Env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "HELM=" + absolute, "RENDERED=" + rendered, "KUBECTL_LOG=" + log, "HOME=/nonexistent"}
 			out, err := cmd.CombinedOutput()
