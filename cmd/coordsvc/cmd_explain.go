@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/suggestions"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
@@ -75,6 +76,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 
 	if c.Strict {
 		if err := uncheckedFailure(c.Type.api, resp.GetResults(), laterFailure); err != nil {
+			inv.hint.noteSuggestions(suggestions.OfError(laterFailure)) // err quotes that failure
 			return err
 		}
 	}

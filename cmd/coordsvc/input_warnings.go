@@ -82,7 +82,7 @@ func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + "
 // the flag, because it also serves commands that take node ids without a flag, such as "ok-to-stop 2".
 func withBrokerFlag(err error) error {
 	if wrongField(err) == "node_ids" {
-		return failf(exitUsage, "--broker: %s", callFailure(err))
+		return fmt.Errorf("--broker: %w", callFailure(err))
 	}
 	return err
 }

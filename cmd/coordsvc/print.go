@@ -20,10 +20,6 @@ import (
 )
 
 func isTerminal(stream any) bool {
-	if w, ok := stream.(*hintingWriter); ok {
-		stream = w.stream
-	}
-
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
@@ -150,6 +146,7 @@ func warnOnce(w io.Writer) func(string) {
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer)) error {
 	if format != "json" {
 		suggestions.Reword(resp, wordsFor)
+		inv.hint.noteSuggestions(suggestionsToPrint(resp))
 	}
 
 	out := bufio.NewWriterSize(inv.out, 64<<10) // so that many small writes are cheap
@@ -172,6 +169,20 @@ func (inv *invocation) printList(format string, resp proto.Message, names func()
 		return outputFailure(err)
 	}
 	return nil
+}
+
+// suggestionsToPrint returns the suggestions in a response, except for those in the errors of explained keys, because
+// explain prints a key's explanation instead of its error.
+func suggestionsToPrint(resp proto.Message) (list []*coordsvcv1.Suggestion) {
+	explained, ok := resp.(*coordsvcv1.FindCoordinatorsResponse)
+	if !ok {
+		return suggestions.Of(resp)
+	}
+
+	for _, result := range explained.GetResults() {
+		list = append(list, result.GetExplanation().GetSuggestions()...)
+	}
+	return list
 }
 
 // countText formats a count. If the count may be too low, it returns "15+" instead of "15", and "-" instead of "0".

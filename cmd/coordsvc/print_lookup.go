@@ -26,6 +26,7 @@ type printer interface {
 	results(results []*coordsvcv1.CoordinatorResult)
 	warning(text string)
 	end(failed int)
+	suggestedCommand() bool // reports whether end has told the user to run a coordsvc command
 }
 
 // A jsonPrinter writes the results for all keys as one FindCoordinators response, in the JSON format of the REST API, but
@@ -58,6 +59,8 @@ func (p *jsonPrinter) end(failed int) {
 	fmt.Fprintln(p.w, "}")
 }
 
+func (*jsonPrinter) suggestedCommand() bool { return false }
+
 // tablePrinter writes one line per key, the number of keys per broker, and what to do about failed keys.
 type tablePrinter struct {
 	w       io.Writer
@@ -69,6 +72,8 @@ type tablePrinter struct {
 	perNode  map[broker]int
 	failures []*coordsvcv1.CoordinatorResult // the first failed result for each error reason
 	warnings []*coordsvcv1.CoordinatorResult // the first result with a warning for each coordinator
+
+	hasCommand bool // the output suggests a coordsvc command
 }
 
 type broker struct {
@@ -126,12 +131,17 @@ func (p *tablePrinter) end(failed int) {
 		p.printCounts(failed)
 	}
 	for _, result := range p.failures {
-		fmt.Fprintf(p.w, "\n%s: %s\n", p.style.red(displayText(result.GetError().GetReason())), p.advice(result))
+		advice, hasCommand := p.advice(result)
+		fmt.Fprintf(p.w, "\n%s: %s\n", p.style.red(displayText(result.GetError().GetReason())), advice)
+		p.hasCommand = p.hasCommand || hasCommand
 	}
 	for _, result := range p.warnings {
 		fmt.Fprintf(p.w, "\n%s %s\n%s\n", p.style.red("Warning:"), displayText(result.GetWarning()), pointToExplain(p.keyType, result.GetKey()))
+		p.hasCommand = true
 	}
 }
+
+func (p *tablePrinter) suggestedCommand() bool { return p.hasCommand }
 
 // explainableErrors are the errors for which "coordsvc explain" can find the cause or the fix.
 var explainableErrors = []kafkawire.ErrorCode{
@@ -141,13 +151,13 @@ var explainableErrors = []kafkawire.ErrorCode{
 
 // advice returns the text to print for a failed key: a pointer to "coordsvc explain" if that command can help, and
 // otherwise the error's own message.
-func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
+func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) (text string, hasCommand bool) {
 	failure := result.GetError()
 	if slices.ContainsFunc(explainableErrors, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
-		return pointToExplain(p.keyType, result.GetKey())
+		return pointToExplain(p.keyType, result.GetKey()), true
 	}
 	withFlags := suggestions.Replacer(failure.GetSuggestions(), wordsFor)
-	return displayText(withFlags(failure.GetMessage()))
+	return displayText(withFlags(failure.GetMessage())), slices.ContainsFunc(failure.GetSuggestions(), isCommand)
 }
 
 // pointToExplain returns a sentence that tells the user to run "coordsvc explain" for the key.

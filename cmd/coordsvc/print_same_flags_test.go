@@ -2,13 +2,14 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
@@ -59,6 +60,8 @@ func TestSameFlagsHintAppearsOnceAndOnlyAfterASuggestedCommand(t *testing.T) {
 		{"staging", "lookup orders", 0},
 		{"staging", "ok-to-stop", 0}, // the error only points to the help
 		{"outage", "lookup -o json audit-trail", 0},
+		{"empty", "partitions -o name", 0},
+		{"empty", "explain orders", 0}, // only the key's error suggests a command, and explain doesn't print that error
 	} {
 		t.Run(c.scene+" "+c.command, func(t *testing.T) {
 			t.Parallel()
@@ -74,17 +77,47 @@ func TestSameFlagsHintAppearsOnceAndOnlyAfterASuggestedCommand(t *testing.T) {
 	}
 }
 
-// A command such as watch may never exit, and a full buffer can end a write anywhere.
-func TestSameFlagsHintFollowsTheLineOfACommandAtOnce(t *testing.T) {
-	const line = "To find out why, run: coordsvc explain orders\n"
-	for cut := range len(line) {
-		var terminal strings.Builder
-		hint := &flagsHint{w: &terminal, commands: regexp.MustCompile(`coordsvc explain( --help)?`)}
-		w := &hintingWriter{stream: &terminal, hint: hint}
+func TestSameFlagsHintFollowsTheError(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		got := n.startStage(t, "outage").run(t, "keys", "-b", "2")
+		require.Equal(t, exitUsage, got.code)
+		require.True(t, strings.HasSuffix(got.err, "groups.txt\n"+sameFlagsHint+"\n"), got.err)
+	})
+}
 
-		fmt.Fprint(w, line[:cut])
-		fmt.Fprint(w, line[cut:])
-		fmt.Fprint(w, line)
-		require.Equal(t, line+sameFlagsHint+"\n"+line, terminal.String(), cut)
-	}
+func TestKeyThatLooksLikeACommandGivesNoSameFlagsHint(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		const key = "coordsvc explain x"
+		got := n.startStage(t, "staging").run(t, "lookup", key)
+		require.Equal(t, exitOK, got.code)
+		require.Contains(t, got.out, key)
+		require.NotContains(t, got.err, sameFlagsHint)
+	})
+}
+
+func TestWatchShowsTheSameFlagsHintAtOnceAndOnlyOnce(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, _ network) {
+		var terminal strings.Builder
+		errEnough := errors.New("enough lookups")
+		var node int32
+		lookUp := func() ([]*coordsvcv1.CoordinatorResult, error) {
+			node++
+			if node > 2 {
+				return nil, errEnough
+			}
+
+			result := found("orders", node, "kafka")
+			result.Warning = new("the broker is unreachable")
+			return []*coordsvcv1.CoordinatorResult{result}, nil
+		}
+
+		w := watcher{out: &terminal, hint: &flagsHint{w: &terminal}, last: map[string]watched{}, lookUp: lookUp}
+		require.ErrorIs(t, w.run(t.Context(), 0), errEnough)
+
+		const change = `.*run: coordsvc explain orders\n`
+		require.Regexp(t, "^"+change+sameFlagsHint+"\n"+change+"$", terminal.String())
+	})
 }
