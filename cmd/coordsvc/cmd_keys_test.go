@@ -23,7 +23,7 @@ func TestKeysListsOnlyActiveGroups(t *testing.T) {
 
 			got = run(t, "keys", "--active", "-t", "transaction")
 			require.Equal(t, exitUsage, got.code, got.err)
-			require.Contains(t, got.err, "active: only groups can be active")
+			require.Contains(t, got.err, "coordsvc: --active: only groups can be active")
 		}
 	})
 }
