@@ -75,7 +75,8 @@ func (c *Cluster) ConfirmLag(ctx context.Context, t time.Time) *Lag {
 // get lookups again if the connections that are ahead fail.
 func (c *Cluster) StillBehind(lag *Lag) []string {
 	isBehind := func(cn *conn) bool {
-		return !cn.isWithheld && !cn.progress.grows() && cn.progress.offset <= lag.stoodAt+tolerance
+		standsThere := cn.progress.offset > 0 && cn.progress.offset <= lag.stoodAt+tolerance
+		return standsThere && !cn.progress.grows() && !cn.isWithheld
 	}
 	return c.addrsWith(func(b *broker) bool { return slices.ContainsFunc(b.conns, isBehind) })
 }

@@ -13,9 +13,10 @@ import (
 
 // These are the values of Gap.retry.
 const (
-	retryMoreTime  = "MORE_TIME"
-	retryFewerKeys = "FEWER_KEYS"
-	retryLater     = "LATER"
+	retryMoreTime   = "MORE_TIME"
+	retryMoreMemory = "MORE_MEMORY"
+	retryFewerKeys  = "FEWER_KEYS"
+	retryLater      = "LATER"
 )
 
 // keysPerFullCheck is the most keys for which the service checks pending offsets in one call.
@@ -93,17 +94,25 @@ func replaceResults(all *coordsvcv1.FindCoordinatorsResponse, places []int, late
 // the error that ended the calls, or nil.
 func uncheckedFailure(t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult, callErr error) error {
 	var unchecked int
-	advice := "try again"
+	var lacksTime, lacksMemory bool
 	for _, result := range results {
-		if isIncomplete(result.GetExplanation()) {
+		e := result.GetExplanation()
+		if isIncomplete(e) {
 			unchecked++
 		}
-		if hasTimedOut(result.GetExplanation()) {
-			advice = "try again with a longer --timeout, or with fewer keys"
-		}
+		lacksTime = lacksTime || hasTimedOut(e)
+		lacksMemory = lacksMemory || hasGap(e, retryMoreMemory)
 	}
 	if unchecked == 0 {
 		return nil
+	}
+
+	advice := "try again"
+	if lacksTime {
+		advice = "try again with a longer --timeout, or with fewer keys"
+	}
+	if lacksMemory {
+		advice = "raise limits.max-calls-memory, and " + advice
 	}
 
 	cause := ""

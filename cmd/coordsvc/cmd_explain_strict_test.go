@@ -86,7 +86,13 @@ func (s *stage) diagnoses(t *testing.T, keys []string, flags ...string) map[stri
 func TestKeyHasTheSameDiagnosisInACallOfAnySize(t *testing.T) {
 	t.Parallel()
 
-	layouts := map[string]democluster.Layout{"stuck groups": withStuckGroups(600)}
+	crashedLeader := withStuckGroups(600)
+	crashedLeader.Brokers = 30
+	crashedLeader.Down = nil
+	crashedLeader.Crashed = []int32{30}
+	crashedLeader.Topics[2].Replicas = []int32{30}
+
+	layouts := map[string]democluster.Layout{"stuck groups": withStuckGroups(600), "crashed leader": crashedLeader}
 	for scene := range strings.FieldsSeq(`staging catching-up scratch retired controllers resized no-quorum hidden-topic hidden-quorum prod-eu
 		prod-us outage demo-outage healing empty vendor hidden crashed no-controller loading hidden-minimum redpanda old-single no-address
 		one-down one-replica one-replica-down refused-quorum no-quorum-api poisoned damaged failed-disk failed-disks cut-off unheard-topic
@@ -138,6 +144,9 @@ func TestStrictPassesOnlyWhatItHasChecked(t *testing.T) {
 	deny := func(resp *kafkawire.OffsetFetchResponse) {
 		resp.Topics[0].Partitions[0].ErrorCode = kafkawire.ErrTopicAuthorizationFailed
 	}
+	refuseWith := func(code kafkawire.ErrorCode) func(*kafkawire.OffsetFetchResponse) {
+		return func(resp *kafkawire.OffsetFetchResponse) { resp.ErrorCode = code }
+	}
 	block := func(resp *kafkawire.OffsetFetchResponse) { blockPartition(resp, 0) }
 
 	for name, c := range map[string]struct {
@@ -146,11 +155,13 @@ func TestStrictPassesOnlyWhatItHasChecked(t *testing.T) {
 		says             string
 		reachesLastGroup bool
 	}{
-		"healthy":            {func(kafkawire.Response) {}, exitOK, `1,200 of 1,200 groups .* no known problem`, true},
-		"a missing ACL":      {onOffsetsOf("app-0001", deny), exitOK, `could not check whether offsets are pending`, true},
-		"a problem":          {onOffsetsOf("app-0001", block), exitFailed, `1 group \(needs attention\): app-0001\n`, true},
-		"a call times out":   {onOffsetsOf("app-0600", hang), exitFailed, `[2-7]\d\d of 1,200 groups could not be checked in full; try again with a longer --timeout`, false},
-		"the last times out": {onOffsetsOf("app-1199", hang), exitFailed, `1 of 1,200 groups could not be checked in full`, true},
+		"healthy":                {func(kafkawire.Response) {}, exitOK, `1,200 of 1,200 groups .* no known problem`, true},
+		"a missing ACL":          {onOffsetsOf("app-0001", deny), exitOK, `could not check whether offsets are pending`, true},
+		"a denied group":         {onOffsetsOf("app-0001", refuseWith(kafkawire.ErrGroupAuthorizationFailed)), exitOK, `could not check whether offsets are pending`, true},
+		"an unsupported request": {onOffsetsOf("app-0001", refuseWith(kafkawire.ErrUnsupportedVersion)), exitOK, `could not check whether offsets are pending`, true},
+		"a problem":              {onOffsetsOf("app-0001", block), exitFailed, `1 group \(needs attention\): app-0001\n`, true},
+		"a call times out":       {onOffsetsOf("app-0600", hang), exitFailed, `[2-7]\d\d of 1,200 groups could not be checked in full; try again with a longer --timeout`, false},
+		"the last times out":     {onOffsetsOf("app-1199", hang), exitFailed, `1 of 1,200 groups could not be checked in full`, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -175,6 +186,48 @@ func TestStrictPassesOnlyWhatItHasChecked(t *testing.T) {
 					require.Regexp(t, c.says, got.out+got.err)
 					require.Equal(t, c.reachesLastGroup, hasReached.Load())
 				}
+			})
+		})
+	}
+}
+
+func TestStrictFailsIfTheTimeIsTooShortToJudgeALeaderOrTheQuorum(t *testing.T) {
+	t.Parallel()
+
+	const leader = 6
+	for fact, hangs := range map[string]func(int32, kafkawire.Response) bool{
+		"whether broker 6 serves the group's topics": func(node int32, _ kafkawire.Response) bool { return node == leader },
+		"the controller quorum": func(_ int32, resp kafkawire.Response) bool {
+			_, isQuorum := resp.(*kafkawire.DescribeQuorumResponse)
+			return isQuorum
+		},
+	} {
+		t.Run(fact, func(t *testing.T) {
+			t.Parallel()
+			simulate(t, func(t *testing.T, n network) {
+				var hasRecovered atomic.Bool
+				layout := withStuckGroups(1)
+				layout.Brokers = leader
+				layout.Down = nil
+				layout.Topics[2].Replicas = []int32{leader}
+				alter := layout.Alter
+				layout.Alter = func(node int32, resp kafkawire.Response) {
+					if hangs(node, resp) && !hasRecovered.Load() {
+						time.Sleep(30 * time.Second)
+					}
+					alter(node, resp)
+				}
+				s := n.startLayout(t, layout)
+				defer time.Sleep(3 * time.Minute) // lets the brokers finish
+
+				got := s.run(t, "explain", "--strict", "--timeout", "1s", "leaderless")
+				require.Equal(t, exitFailed, got.code)
+				require.Contains(t, got.err, "--timeout")
+				require.Contains(t, got.out, "could not check "+fact)
+
+				hasRecovered.Store(true)
+				got = s.run(t, "explain", "--strict", "--timeout", "1s", "leaderless")
+				require.Equal(t, exitOK, got.code, got.out+got.err)
 			})
 		})
 	}

@@ -159,7 +159,8 @@ var keyNouns = map[coordsvcv1.KeyType]string{
 
 // printHealthyKeys prints one line for the keys without a problem, if there are any.
 func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.CoordinatorResult) {
-	var healthy, unchecked, cutShort int
+	var healthy, unchecked, incomplete int
+	var wasCutShort bool // and not merely by the size of the call, which a line of its own reports
 	for _, result := range results {
 		e := result.GetExplanation()
 		if isAffected(e) {
@@ -168,8 +169,9 @@ func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.C
 		healthy++
 		if e.GetDescription().GetState() == "" && t != coordsvcv1.KeyType_SHARE { // share partitions have no state
 			unchecked++
-		} else if hasGap(e, retryMoreTime) || hasGap(e, retryLater) {
-			cutShort++
+		} else if isIncomplete(e) {
+			incomplete++
+			wasCutShort = wasCutShort || hasGap(e, retryMoreTime) || hasGap(e, retryMoreMemory) || hasGap(e, retryLater)
 		}
 	}
 	if healthy == 0 {
@@ -180,8 +182,8 @@ func printHealthyKeys(w io.Writer, t coordsvcv1.KeyType, results []*coordsvcv1.C
 	switch {
 	case unchecked > 0:
 		printf(w, ", but coordsvc could not check the state of %s.\n", english.Count(unchecked, keyNouns[t]))
-	case cutShort > 0:
-		printf(w, ", but coordsvc could not finish the checks of %s.\n", english.Count(cutShort, keyNouns[t]))
+	case wasCutShort:
+		printf(w, ", but coordsvc could not finish the checks of %s.\n", english.Count(incomplete, keyNouns[t]))
 	default:
 		printf(w, " and no known problem.\n")
 	}

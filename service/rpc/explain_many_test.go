@@ -93,12 +93,21 @@ func TestHugeGroupCostsOnlyItsOwnCheck(t *testing.T) {
 	withHugeTopic.Topics[7].Partitions = 20_000
 	withManyMembers, _ := groupsWithOwnTopics(30, 2, manyMembers)
 
-	for name, layout := range map[string]democluster.Layout{"topic": withHugeTopic, "members": withManyMembers} {
+	withManyOffsets, _ := groupsWithOwnTopics(30, 2, nil)
+	alsoAlter(&withManyOffsets, func(_ int32, resp kafkawire.Response) {
+		if offsets, ok := resp.(*kafkawire.OffsetFetchResponse); ok && offsets.GroupID == huge && len(offsets.Topics) > 0 {
+			offsets.Topics[0].Partitions = slices.Repeat(offsets.Topics[0].Partitions, 10_000)
+		}
+	})
+
+	for name, layout := range map[string]democluster.Layout{"topic": withHugeTopic, "members": withManyMembers, "offsets": withManyOffsets} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newLink(t, layout, time.Millisecond).service(t)
 				limitResponses(1<<20, s)
-				require.Equal(t, []string{huge}, keysWithRetry(explainMany(t, s, names), "MORE_TIME"))
+				resp := explainMany(t, s, names)
+				require.Equal(t, []string{huge}, keysWithRetry(resp, "MORE_MEMORY"))
+				require.Empty(t, keysWithRetry(resp, "MORE_TIME"))
 			})
 		})
 	}

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/service/internal/reads"
@@ -17,9 +16,7 @@ func tryBatch[T any](batch []T, try func([]T) error, fail func([]T, error)) {
 	if err == nil {
 		return
 	}
-	refusal, isRefused := errors.AsType[*reads.MemoryError](err)
-	isTooLarge := isRefused && refusal.Need > refusal.Max
-	if !isTooLarge || len(batch) == 1 {
+	if !isTooLarge(err) || len(batch) == 1 {
 		fail(batch, err)
 		return
 	}
@@ -43,7 +40,7 @@ func keepSubscriptions(ctx context.Context, batch []*Explanation) {
 	}
 
 	if err := reads.Reserve(reads.Optional(ctx), bytes); err != nil {
-		gap := readingGap(Cause{Text: err.Error(), Failed: true, unsent: true})
+		gap := readingGap(Cause{Text: err.Error(), Failed: true, unsent: true, tooLarge: isTooLarge(err)})
 		for _, e := range groups {
 			e.Description.subscription = nil
 			e.ReadingNotSeen = gap

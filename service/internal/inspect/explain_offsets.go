@@ -108,7 +108,9 @@ func (h pendingOffsets) fetchOffsets(ctx context.Context, lease *pool.Lease, sus
 	remaining := slices.Clone(suspects[done:])
 	for n, e := range suspects[:done] {
 		resp, _ := resps[n].(*kafkawire.OffsetFetchResponse)
-		if resp.ErrorCode != kafkawire.ErrNone {
+		if denied(resp.ErrorCode) {
+			e.DescriptionNotSeen = stuckCheckGap(kafkawire.KeyTypeGroup, missing(KeyACL(kafkawire.KeyTypeGroup, e.Key)))
+		} else if resp.ErrorCode != kafkawire.ErrNone {
 			e.DescriptionNotSeen = stuckCheckGap(kafkawire.KeyTypeGroup, failed(codeError(resp.ErrorCode)))
 		}
 

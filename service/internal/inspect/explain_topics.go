@@ -16,7 +16,7 @@ import (
 )
 
 // In a stable group, every partition of a subscribed topic should have a leader, and be assigned to a member. This file
-// reads the topics and checks the leaders, and explain_owners.go checks the assignment.
+// reads the topics, explain_leaders.go checks the leaders, and explain_owners.go checks the assignment.
 
 // SomePartitions summarizes a set of partitions. Count is the number of partitions, and Topics is the number of topics
 // that contain them. Names lists up to maxNamedTopics of those topics, and omits any that the caller may not see.
@@ -41,8 +41,9 @@ func (s *SomePartitions) add(topic string, count int, how detail) {
 // isn't authorized to describe.
 type topicSize struct {
 	all, leaderless int
-	isMissing       bool // Kafka says that the topic doesn't exist
-	notSeen         *Gap // why the topic could not be read, or nil
+	leaders         []int32 // the leader of each partition that has one
+	isMissing       bool    // Kafka says that the topic doesn't exist
+	notSeen         *Gap    // why the topic could not be read, or nil
 }
 
 // topicSizes holds the sizes of topics by name.
@@ -67,7 +68,10 @@ var tooManyTopics = readingGap(Cause{
 // checkTopics looks for reasons why a stable group can't consume its topics: a missing topic, a leaderless partition, or a
 // classic group's unassigned partition. If it can't read a topic, it records that in [Explanation.ReadingNotSeen] of the
 // groups that use it.
-func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
+//
+// The topics' leaders may need new connections, so it asks them in the background. Call finish to wait for them, and to
+// record the results.
+func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) (finish func()) {
 	var groups []*Explanation
 	for n := range all {
 		if all[n].hasSubscription() {
@@ -75,13 +79,24 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 		}
 	}
 	if groups == nil {
-		return
+		return func() {}
 	}
 
 	ctx = reads.Optional(ctx)
 	sizes := i.readSizes(ctx, view, topicBatches(groups))
-	i.checkOwners(ctx, groups, sizes, how)
 
+	var asking sync.WaitGroup
+	asking.Go(func() { i.askTopicLeaders(ctx, view, sizes) })
+	i.checkOwners(ctx, groups, sizes, how)
+	return func() {
+		asking.Wait()
+		sizes.addLeaderStates(view)
+		reportTopics(groups, sizes, how)
+	}
+}
+
+// reportTopics records in each group's explanation what is wrong with its topics, or could not be checked.
+func reportTopics(groups []*Explanation, sizes topicSizes, how detail) {
 	for _, e := range groups {
 		d := e.Description
 		if d.subscription == nil { // the group has begun to rebalance
@@ -90,7 +105,7 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 
 		for _, topic := range d.subscription.topics {
 			size := sizes[topic.name]
-			e.ReadingNotSeen = cmp.Or(e.ReadingNotSeen, size.notSeen)
+			e.ReadingNotSeen = moreUrgent(e.ReadingNotSeen, size.notSeen)
 			d.Leaderless.add(topic.name, size.leaderless, how)
 
 			// A group may subscribe to a topic that has yet to be created, which is usually harmless. Report a missing topic
@@ -142,7 +157,7 @@ func (i *Inspector) readSizes(ctx context.Context, view *View, batches [][]strin
 			if err != nil {
 				return nil, err
 			}
-			return sizesOf(m, view.Evidence), nil
+			return sizesOf(m), nil
 		})
 		mu.Lock()
 		defer mu.Unlock()
@@ -171,7 +186,7 @@ func (i *Inspector) readSizes(ctx context.Context, view *View, batches [][]strin
 	return all
 }
 
-func sizesOf(m *metadata, evidence *partitions.Evidence) topicSizes {
+func sizesOf(m *metadata) topicSizes {
 	const reportsDenials kafkawire.Version = 5 // before Kafka 1.0, a topic that an ACL hides looks missing
 
 	sizes := topicSizes{}
@@ -180,7 +195,10 @@ func sizesOf(m *metadata, evidence *partitions.Evidence) topicSizes {
 		size := topicSize{all: len(topic.Partitions)}
 		size.isMissing = topic.ErrorCode == kafkawire.ErrUnknownTopicOrPartition && m.release.Metadata >= reportsDenials
 		for n := range topic.Partitions {
-			if p := reader.Read(&topic.Partitions[n]); p.LacksLeader(evidence) {
+			p := reader.Read(&topic.Partitions[n])
+			if p.Leader != kafkawire.NoNode {
+				size.leaders = append(size.leaders, p.Leader)
+			} else if !p.Hidden {
 				size.leaderless++
 			}
 		}

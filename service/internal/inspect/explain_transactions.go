@@ -52,19 +52,27 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	}
 
 	eachCoordinator(candidates, func(node int32, suspects []*Explanation) {
-		check := keyCheck(stillEnding)
-		if t == kafkawire.KeyTypeGroup {
-			check = pendingOffsets{}.check
+		var unchecked []*Explanation
+		watch := func(keys []*Explanation) error {
+			stuck, err := i.repeatCheck(reads.Optional(ctx), node, slices.Clone(keys), newStuckCheck(t))
+			if err != nil {
+				unchecked = stuck
+				return err
+			}
+			for _, e := range stuck {
+				e.Description.Blocked = true
+			}
+			return nil
 		}
-		suspects, err := i.repeatCheck(reads.Optional(ctx), node, suspects, check)
-		if err != nil {
-			setNotSeen(suspects, stuckCheckGap(t, failed(err)))
-			return
-		}
-		for _, e := range suspects {
-			e.Description.Blocked = true
-		}
+		tryBatch(suspects, watch, func(_ []*Explanation, err error) { setNotSeen(unchecked, stuckCheckGap(t, failed(err))) })
 	})
+}
+
+func newStuckCheck(t kafkawire.KeyType) keyCheck {
+	if t == kafkawire.KeyTypeGroup {
+		return pendingOffsets{}.check
+	}
+	return stillEnding
 }
 
 // repeatCheck repeats a [keyCheck] at one coordinator, and returns the keys that still seem stuck at the end. It keeps

@@ -40,7 +40,8 @@ type View struct {
 	// would deny the request or the cluster is Redpanda.
 	Quorum *Quorum
 
-	roll                *rollCall // the other brokers' broker lists; nil unless currentView built the view
+	roll                *rollCall        // the other brokers' broker lists; nil unless currentView built the view
+	askedLater          partitions.Nodes // brokers that were asked after the roll call; see askBrokers
 	noted               *notedFailures
 	version             kafkawire.Version // the API version of the Metadata response
 	began               time.Time         // when coordsvc began to build this view; reset if currentView rereads it

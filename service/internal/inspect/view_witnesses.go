@@ -59,17 +59,22 @@ func (view *View) showsFault() bool {
 	return view.configsFailure.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isUnhealthy) })
 }
 
-// askRemainingBrokers checks the brokers that currentView did not ask, and records their states. Call it after finding a
-// fault, so that the result can name every broker that is down.
-func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
-	r := view.roll
-	left := r.first.nodes.Where(func(node int32) bool {
-		_, asked := r.replies[node]
+// notAsked returns those of the given brokers that neither currentView nor askBrokers has asked.
+func (view *View) notAsked(nodes partitions.Nodes) partitions.Nodes {
+	return nodes.Without(view.askedLater).Where(func(node int32) bool {
+		_, asked := view.roll.replies[node]
 		return !asked
 	})
+}
+
+// askBrokers checks more brokers after currentView, and records their states.
+func (i *Inspector) askBrokers(ctx context.Context, view *View, nodes partitions.Nodes) {
+	r := view.roll
+	view.askedLater = partitions.NodesOf(view.askedLater, nodes)
+
 	// Use a separate rollCall, because askForLists would overwrite r.sources, which other goroutines may still be reading.
 	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}}
-	i.askForLists(ctx, rest, left)
+	i.askForLists(ctx, rest, nodes)
 	for node, reply := range rest.replies {
 		i.noteResult(view, node, reply.err)
 	}
