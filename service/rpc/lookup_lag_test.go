@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -51,9 +52,17 @@ func (c *slowLogin) Write(p []byte) (int, error) {
 func withSlowLogins(delayAt func(addr string) time.Duration) func(*pool.Config) {
 	return func(cfg *pool.Config) {
 		dial := cfg.Dial
+		broker3Dialed := make(chan struct{})
+		noteDial := sync.OnceFunc(func() { close(broker3Dialed) })
 		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if addr == brokerAddr(3) {
+				noteDial()
 				return dial(ctx, network, addr)
+			}
+			select { // the pool tries the bootstrap addresses in random order
+			case <-broker3Dialed:
+			case <-ctx.Done():
+				return nil, ctx.Err()
 			}
 			time.Sleep(50 * time.Millisecond) // broker 3 tells the cluster id first, so this dial has to check it
 			conn, err := dial(ctx, network, addr)
