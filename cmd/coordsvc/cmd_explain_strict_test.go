@@ -233,6 +233,31 @@ func TestStrictFailsIfTheTimeIsTooShortToJudgeALeaderOrTheQuorum(t *testing.T) {
 	}
 }
 
+func TestStrictWaitsForASlowLeader(t *testing.T) {
+	t.Parallel()
+
+	for _, brokers := range []int32{6, 30} { // the roll call rarely asks the last of 30 brokers
+		simulate(t, func(t *testing.T, n network) {
+			layout := withStuckGroups(1)
+			layout.Brokers = brokers
+			layout.Down = nil
+			layout.Topics[2].Replicas = []int32{brokers}
+			alter := layout.Alter
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				if node == brokers {
+					time.Sleep(1200 * time.Millisecond)
+				}
+				alter(node, resp)
+			}
+			s := n.startLayout(t, layout)
+			defer time.Sleep(time.Minute) // lets the brokers finish
+
+			got := s.run(t, "explain", "--strict", "--timeout", "30s", "leaderless")
+			require.Equal(t, exitOK, got.code, got.out+got.err)
+		})
+	}
+}
+
 func TestStrictKeepsItsResultsIfALaterCallFailsOrIsCutShort(t *testing.T) {
 	resultsFor := func(keys []string, retry string) *coordsvcv1.FindCoordinatorsResponse {
 		resp := new(coordsvcv1.FindCoordinatorsResponse)

@@ -5,20 +5,27 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/suggest"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // Metadata lists a crashed broker as a leader until the controller notices the crash. This file therefore asks the leaders
 // of the groups' topics themselves.
 
-// askTopicLeaders checks the leaders whose state is not known yet. That includes those for which the roll call had too little
-// time, as on a slow link.
+// leaderWait is how long askTopicLeaders waits for a leader, unless that is more than a third of the remaining time.
+const leaderWait = 10 * time.Second
+
+// askTopicLeaders checks the leaders whose state is not known yet. That includes those that were late for the roll call,
+// because it waits only briefly, and a slow leader still works.
 func (i *Inspector) askTopicLeaders(ctx context.Context, view *View, sizes topicSizes) {
 	leaders := sizes.leaders()
-	late := leaders.Where(func(node int32) bool { return view.Evidence.Broker(node).OutOfTime })
-	i.askBrokers(ctx, view, partitions.NodesOf(view.notAsked(leaders), late))
+	late := leaders.Where(func(node int32) bool {
+		return view.roll.replies[node].isLate() && !view.Evidence.Broker(node).Responds() && !view.hasNotedFailure(node)
+	})
+	i.askBrokers(ctx, view, partitions.NodesOf(view.notAsked(leaders), late), leaderWait)
 }
 
 // addLeaderStates counts the partitions whose leader is down or not responding as leaderless. It gives a topic a gap if one
@@ -52,7 +59,8 @@ func (sizes topicSizes) leaders() partitions.Nodes {
 
 // leaderGap says why it is unknown whether a leader works. It returns nil if that is known.
 func leaderGap(node int32, leader partitions.Broker) *Gap {
-	isSlow := leader.OutOfTime || leader.Remedy == partitions.TryLonger
+	mayNeedTime := slices.ContainsFunc(leader.Advice.Suggests, func(s suggest.Suggestion) bool { return s.Phrase == suggest.Timeout.Phrase })
+	isSlow := leader.OutOfTime || leader.Remedy == partitions.TryLonger || mayNeedTime
 	if !isSlow && leader.State != partitions.BrokerNotChecked {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -67,13 +68,12 @@ func (view *View) notAsked(nodes partitions.Nodes) partitions.Nodes {
 	})
 }
 
-// askBrokers checks more brokers after currentView, and records their states.
-func (i *Inspector) askBrokers(ctx context.Context, view *View, nodes partitions.Nodes) {
-	r := view.roll
+// askBrokers checks more brokers after currentView, and records their states. For minWait, see [Inspector.rollWait].
+func (i *Inspector) askBrokers(ctx context.Context, view *View, nodes partitions.Nodes, minWait time.Duration) {
 	view.askedLater = partitions.NodesOf(view.askedLater, nodes)
 
 	// Use a separate rollCall, because askForLists would overwrite r.sources, which other goroutines may still be reading.
-	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}}
+	rest := &rollCall{first: view.roll.first, minWait: minWait, replies: map[int32]rollReply{}}
 	i.askForLists(ctx, rest, nodes)
 	for node, reply := range rest.replies {
 		i.noteResult(view, node, reply.err)
