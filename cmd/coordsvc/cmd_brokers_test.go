@@ -122,6 +122,7 @@ func TestBrokersCommandOmitsAnErrorFromBeforeTheBrokerCameUp(t *testing.T) {
 		"up, but new connections fail": {state: coordsvcv1.BrokerState_BROKER_STATE_UP, since: -time.Minute, isShown: true},
 		"suspect":                      {state: coordsvcv1.BrokerState_BROKER_STATE_SUSPECT, since: time.Second, isShown: true},
 		"down":                         {state: coordsvcv1.BrokerState_BROKER_STATE_DOWN, since: time.Second, isShown: true},
+		"down long after that error":   {state: coordsvcv1.BrokerState_BROKER_STATE_DOWN, since: time.Hour},
 	} {
 		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", DnsFailed: c.dnsFailed, Time: timestamppb.New(failedAt)}
 		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(failedAt.Add(c.since)), LastError: last}

@@ -54,6 +54,7 @@ func (c *configCmd) Run(inv *invocation) error {
 	if mistakes != nil {
 		if terminal, _ := loaded.Terminal(); terminal.Server.Value != "" {
 			fmt.Fprintln(inv.err, "hint: these settings apply to serve; for the other commands, run coordsvc config --terminal")
+			inv.hint.noteCommand()
 		}
 		return mistakes
 	}

@@ -96,16 +96,19 @@ func errorLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 }
 
 // cameUpAfterError reports whether a broker has recovered since its last error. A broker can also be up and have a newer
-// error, if its open connections work and new ones fail. For a broker that is down or suspect, the result is false,
-// because the error that caused this state is also older than the state.
+// error, if its open connections work and new ones fail. If a broker is down or suspect, the error that caused this
+// state is older than the state too, but only by a moment.
 func cameUpAfterError(b *coordsvcv1.Broker) bool {
 	last := b.GetLastError()
 	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
 	// A bootstrap address that works again is untried while coordsvc doesn't need it. So is an address that waits for DNS.
 	isUnused := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED && !last.GetDnsFailed()
-	errorIsOlder := last.GetTime().AsTime().Before(b.GetStateSince().AsTime())
+	olderBy := b.GetStateSince().AsTime().Sub(last.GetTime().AsTime())
 
-	return (isUp || isUnused) && errorIsOlder
+	if isUp || isUnused {
+		return olderBy > 0
+	}
+	return olderBy > time.Minute && !last.GetDnsFailed()
 }
 
 // brokerHealthText returns the HEALTH cell of a broker. It returns "" for a negative node id, which marks an address

@@ -24,11 +24,10 @@ type flagsHint struct {
 	shown      bool
 }
 
-// newFlagsHint returns a hint that prints to w. It returns nil if no flag chose the cluster or the login, or if the output
-// is JSON.
+// newFlagsHint returns a hint that prints to w. It returns nil if no flag chose the cluster or the login.
 func newFlagsHint(w io.Writer, parsed *kong.Context) *flagsHint {
 	needsFlags := takesTarget(parsed.Selected()) && slices.ContainsFunc(parsed.Path, choosesTarget)
-	if !needsFlags || printsJSON(parsed) {
+	if !needsFlags {
 		return nil
 	}
 	return &flagsHint{w: w}
@@ -71,9 +70,4 @@ func choosesTarget(given *kong.Path) bool {
 		return false
 	}
 	return flag.Tag.Has("shared") || strings.HasPrefix(flag.Name, "kafka-")
-}
-
-// printsJSON reports whether the command line has -o json.
-func printsJSON(parsed *kong.Context) bool {
-	return slices.ContainsFunc(parsed.Flags(), func(f *kong.Flag) bool { return f.Name == "output" && parsed.FlagValue(f) == "json" })
 }

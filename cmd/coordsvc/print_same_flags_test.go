@@ -54,6 +54,8 @@ func TestSameFlagsHintAppearsOnceAndOnlyAfterASuggestedCommand(t *testing.T) {
 		hints          int
 	}{
 		{"outage", "keys -b 2", 1}, // in an error
+		{"crashed", "keys -b 2 -o name", 1},
+		{"stale", "partitions -o json", 0},
 		{"stale", "partitions", 1}, // in a warning
 		{"empty", "partitions", 1},
 		{"staging", "explain no-such-group", 1},
@@ -80,7 +82,7 @@ func TestSameFlagsHintAppearsOnceAndOnlyAfterASuggestedCommand(t *testing.T) {
 func TestSameFlagsHintFollowsTheError(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
-		got := n.startStage(t, "outage").run(t, "keys", "-b", "2")
+		got := n.startStage(t, "outage").run(t, "keys", "-b", "2", "-o", "json")
 		require.Equal(t, exitUsage, got.code)
 		require.True(t, strings.HasSuffix(got.err, "groups.txt\n"+sameFlagsHint+"\n"), got.err)
 	})
