@@ -71,6 +71,30 @@ func (c *Cluster) ConfirmLag(ctx context.Context, t time.Time) *Lag {
 	}
 }
 
+// ConnectedLag returns a confirmed [Lag] between two open connections, or nil. It needs no claim, because the pool was
+// already connected to the broker that is ahead. That broker may be too slow to get any lookups.
+func (c *Cluster) ConnectedLag() *Lag {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	lag := &Lag{IsConfirmed: true}
+	for _, b := range c.brokers {
+		for _, cn := range b.conns {
+			if cn.progress.offset == c.frontier.highest {
+				lag.Ahead = b.addr
+			}
+			hasStood := cn.doubtedFor() > 0 && !cn.progress.grows()
+			if hasStood && cn.progress.isBelow(c.frontier.highest) && cn.progress.offset > lag.stoodAt {
+				lag.Behind = b.addr
+				lag.stoodAt = cn.progress.offset
+			}
+		}
+	}
+	if lag.Behind == "" || lag.Ahead == "" {
+		return nil
+	}
+	return lag
+}
+
 // StillBehind returns the addresses at which the pool lends a connection that is as far behind as the broker of lag. They
 // get lookups again if the connections that are ahead fail.
 func (c *Cluster) StillBehind(lag *Lag) []string {

@@ -133,6 +133,9 @@ func (f *Finder) repeatDoubted(ctx context.Context, p *pending, results []Result
 	}
 
 	repeated, err := f.byPartition.find(ctx, p, keys)
+	if lag == nil {
+		lag = f.cluster.ConnectedLag()
+	}
 	if lag != nil {
 		f.failUnlessAhead(repeated, lag)
 	}

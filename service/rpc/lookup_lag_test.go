@@ -165,6 +165,19 @@ func TestFirstLookupSaysThatMetadataIsOutdatedIfItsRepeatIsTooLate(t *testing.T)
 	})
 }
 
+func TestFirstLookupDoesNotFallBackOnTheStaleBrokerIfConnectedOnesAreSlow(t *testing.T) {
+	for range 30 { // the order in which the pool tries the brokers is random, and decides which error the lookup gets
+		synctest.Test(t, func(t *testing.T) {
+			l := newLink(t, layoutWithOffsets(broker3IsStale), 10*time.Millisecond)
+			l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
+				return addr != brokerAddr(3) && key == kafkawire.APIKeyFindCoordinator
+			})
+			node, err := lookUpWithin(t, l.service(t, bootstrapAtBroker3(brokerAddr(1), brokerAddr(2), brokerAddr(3))), 20*time.Second)
+			require.Error(t, err, "only the stale broker answers, but the lookup has named broker %d", node)
+		})
+	}
+}
+
 func TestFirstLookupWaitsForTheNextDialAfterALoginHasTimedOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, layoutWithOffsets(broker3IsStale), 10*time.Millisecond)
