@@ -247,6 +247,13 @@ func TestStrictWaitsForASlowLeader(t *testing.T) {
 				if node == brokers {
 					time.Sleep(1200 * time.Millisecond)
 				}
+				if described, ok := resp.(*kafkawire.DescribeGroupsResponse); ok {
+					for i, g := range described.Groups {
+						if g.ID == "first-commit" {
+							described.Groups[i].ErrorCode = kafkawire.ErrCoordinatorLoadInProgress
+						}
+					}
+				}
 				alter(node, resp)
 			}
 			s := n.startLayout(t, layout)
@@ -254,6 +261,11 @@ func TestStrictWaitsForASlowLeader(t *testing.T) {
 
 			got := s.run(t, "explain", "--strict", "--timeout", "30s", "leaderless")
 			require.Equal(t, exitOK, got.code, got.out+got.err)
+
+			got = s.run(t, "explain", "--timeout", "30s", "leaderless", "first-commit") // a finding makes explain ask all brokers
+			require.Contains(t, got.out, "loading")
+			require.NotContains(t, got.out, "no working leader")
+			require.NotContains(t, got.out, "serves the group's topics")
 		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/suggest"
@@ -15,9 +14,6 @@ import (
 // Metadata lists a crashed broker as a leader until the controller notices the crash. This file therefore asks the leaders
 // of the groups' topics themselves.
 
-// leaderWait is how long askTopicLeaders waits for a leader, unless that is more than a third of the remaining time.
-const leaderWait = 10 * time.Second
-
 // askTopicLeaders checks the leaders whose state is not known yet. That includes those that were late for the roll call,
 // because it waits only briefly, and a slow leader still works.
 func (i *Inspector) askTopicLeaders(ctx context.Context, view *View, sizes topicSizes) {
@@ -25,7 +21,7 @@ func (i *Inspector) askTopicLeaders(ctx context.Context, view *View, sizes topic
 	late := leaders.Where(func(node int32) bool {
 		return view.roll.replies[node].isLate() && !view.Evidence.Broker(node).Responds() && !view.hasNotedFailure(node)
 	})
-	i.askBrokers(ctx, view, partitions.NodesOf(view.notAsked(leaders), late), leaderWait)
+	i.askBrokers(ctx, view, partitions.NodesOf(view.notAsked(leaders), late))
 }
 
 // addLeaderStates counts the partitions whose leader is down or not responding as leaderless. It gives a topic a gap if one

@@ -68,12 +68,15 @@ func (view *View) notAsked(nodes partitions.Nodes) partitions.Nodes {
 	})
 }
 
-// askBrokers checks more brokers after currentView, and records their states. For minWait, see [Inspector.rollWait].
-func (i *Inspector) askBrokers(ctx context.Context, view *View, nodes partitions.Nodes, minWait time.Duration) {
+// askBrokers checks more brokers after currentView, and records their states.
+func (i *Inspector) askBrokers(ctx context.Context, view *View, nodes partitions.Nodes) {
+	// A slow broker still works, so wait longer than the roll call. [Inspector.rollWait] keeps enough time for other steps.
+	const patience = 10 * time.Second
+
 	view.askedLater = partitions.NodesOf(view.askedLater, nodes)
 
 	// Use a separate rollCall, because askForLists would overwrite r.sources, which other goroutines may still be reading.
-	rest := &rollCall{first: view.roll.first, minWait: minWait, replies: map[int32]rollReply{}}
+	rest := &rollCall{first: view.roll.first, minWait: patience, replies: map[int32]rollReply{}}
 	i.askForLists(ctx, rest, nodes)
 	for node, reply := range rest.replies {
 		i.noteResult(view, node, reply.err)
