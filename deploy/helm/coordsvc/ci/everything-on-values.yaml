@@ -22,6 +22,7 @@ config:
     oidc:
       issuer: https://issuer.example/realms/prod
       audience: [coordsvc]
+      subjects: ["8f2c1d34-5b6a-4e7f-9a01-2c3d4e5f6a7b"]
   limits:
     max-waiting-keys: 100000000
   tracing:
