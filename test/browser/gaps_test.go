@@ -19,13 +19,12 @@ func TestEveryScreenShowsWhatItCouldNotCheck(t *testing.T) {
 	}
 }
 
-func TestLookupOfManyGroupsSaysThatItSkipsTheirTopics(t *testing.T) {
+func TestLookupOfManyGroupsChecksTheirTopics(t *testing.T) {
 	b := signedIn(t, "/console/lookup?cluster=prod-eu&"+url.Values{"keys": democluster.Names(20)}.Encode())
 	require.NotContains(t, b.text(".answer"), "Could not check")
 
 	b.open("/console/lookup?cluster=prod-eu&" + url.Values{"keys": democluster.Names(21)}.Encode())
-	require.Contains(t, b.text(".unchecked"), "whether the groups read all of their topics")
-	b.look("gap-topics")
+	require.NotContains(t, b.text("body"), "whether the group")
 }
 
 func TestEveryCheckWarnsOfAnExceptionThatLooksLikeAMistake(t *testing.T) {
