@@ -59,6 +59,15 @@ func withStuckGroups(healthy int) democluster.Layout {
 	}
 }
 
+// withLastBrokerAsLeader is like withStuckGroups, but all brokers are up, and the last one leads the topic "leaderless".
+func withLastBrokerAsLeader(brokers int32, healthy int) democluster.Layout {
+	layout := withStuckGroups(healthy)
+	layout.Brokers = brokers
+	layout.Down = nil
+	layout.Topics[2].Replicas = []int32{brokers}
+	return layout
+}
+
 // blockPartition makes the offset of a partition pending, if the request has named that partition.
 func blockPartition(resp *kafkawire.OffsetFetchResponse, partition int32) {
 	for _, topic := range resp.Topics {
@@ -86,11 +95,8 @@ func (s *stage) diagnoses(t *testing.T, keys []string, flags ...string) map[stri
 func TestKeyHasTheSameDiagnosisInACallOfAnySize(t *testing.T) {
 	t.Parallel()
 
-	crashedLeader := withStuckGroups(600)
-	crashedLeader.Brokers = 30
-	crashedLeader.Down = nil
+	crashedLeader := withLastBrokerAsLeader(30, 600)
 	crashedLeader.Crashed = []int32{30}
-	crashedLeader.Topics[2].Replicas = []int32{30}
 
 	layouts := map[string]democluster.Layout{"stuck groups": withStuckGroups(600), "crashed leader": crashedLeader}
 	for scene := range strings.FieldsSeq(`staging catching-up scratch retired controllers resized no-quorum hidden-topic hidden-quorum prod-eu
@@ -206,10 +212,7 @@ func TestStrictFailsIfTheTimeIsTooShortToJudgeALeaderOrTheQuorum(t *testing.T) {
 			t.Parallel()
 			simulate(t, func(t *testing.T, n network) {
 				var hasRecovered atomic.Bool
-				layout := withStuckGroups(1)
-				layout.Brokers = leader
-				layout.Down = nil
-				layout.Topics[2].Replicas = []int32{leader}
+				layout := withLastBrokerAsLeader(leader, 1)
 				alter := layout.Alter
 				layout.Alter = func(node int32, resp kafkawire.Response) {
 					if hangs(node, resp) && !hasRecovered.Load() {
@@ -238,10 +241,7 @@ func TestStrictWaitsForASlowLeader(t *testing.T) {
 
 	for _, brokers := range []int32{6, 30} { // the roll call rarely asks the last of 30 brokers
 		simulate(t, func(t *testing.T, n network) {
-			layout := withStuckGroups(1)
-			layout.Brokers = brokers
-			layout.Down = nil
-			layout.Topics[2].Replicas = []int32{brokers}
+			layout := withLastBrokerAsLeader(brokers, 1)
 			alter := layout.Alter
 			layout.Alter = func(node int32, resp kafkawire.Response) {
 				if node == brokers {

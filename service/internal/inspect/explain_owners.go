@@ -58,24 +58,15 @@ func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, size
 
 // watchOwners repeats the check for a batch of one coordinator's groups, and records the results.
 func (i *Inspector) watchOwners(ctx context.Context, w *ownerWatch, node int32, batch []*Explanation) {
-	var unchecked []*Explanation
-	watch := func(groups []*Explanation) error {
-		suspects, err := i.repeatCheck(ctx, node, slices.Clone(groups), w.check)
-		if err != nil {
-			unchecked = suspects
-			return err
-		}
-		for _, e := range suspects {
-			w.report(e)
-		}
-		return nil
-	}
-	tryBatch(batch, watch, func(_ []*Explanation, err error) {
+	fail := func(unchecked []*Explanation, err error) {
 		gap := readingGap(failed(err))
 		for _, e := range unchecked {
 			e.ReadingNotSeen = gap
 		}
-	})
+	}
+	for _, e := range i.findStuck(ctx, node, batch, w.check, fail) {
+		w.report(e)
+	}
 }
 
 // unowned returns the partitions of the subscribed topics that are assigned to no subscriber, by topic.

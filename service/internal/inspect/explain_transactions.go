@@ -52,27 +52,30 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	}
 
 	eachCoordinator(candidates, func(node int32, suspects []*Explanation) {
-		var unchecked []*Explanation
-		watch := func(keys []*Explanation) error {
-			stuck, err := i.repeatCheck(reads.Optional(ctx), node, slices.Clone(keys), newStuckCheck(t))
-			if err != nil {
-				unchecked = stuck
-				return err
-			}
-			for _, e := range stuck {
-				e.Description.Blocked = true
-			}
-			return nil
+		check := keyCheck(stillEnding)
+		if t == kafkawire.KeyTypeGroup {
+			check = pendingOffsets{}.check
 		}
-		tryBatch(suspects, watch, func(_ []*Explanation, err error) { setNotSeen(unchecked, stuckCheckGap(t, failed(err))) })
+		fail := func(unchecked []*Explanation, err error) { setNotSeen(unchecked, stuckCheckGap(t, failed(err))) }
+		for _, e := range i.findStuck(reads.Optional(ctx), node, suspects, check, fail) {
+			e.Description.Blocked = true
+		}
 	})
 }
 
-func newStuckCheck(t kafkawire.KeyType) keyCheck {
-	if t == kafkawire.KeyTypeGroup {
-		return pendingOffsets{}.check
+// findStuck returns the keys that stay stuck during [Inspector.repeatCheck], and calls fail for those that could not be
+// checked. A response that is too large costs only its own key the check (see [tryBatch]).
+func (i *Inspector) findStuck(ctx context.Context, node int32, suspects []*Explanation, check keyCheck, fail func([]*Explanation, error)) []*Explanation {
+	var stuck, left []*Explanation
+	try := func(batch []*Explanation) (err error) {
+		left, err = i.repeatCheck(ctx, node, slices.Clone(batch), check)
+		if err == nil {
+			stuck = append(stuck, left...)
+		}
+		return err
 	}
-	return stillEnding
+	tryBatch(suspects, try, func(_ []*Explanation, err error) { fail(left, err) })
+	return stuck
 }
 
 // repeatCheck repeats a [keyCheck] at one coordinator, and returns the keys that still seem stuck at the end. It keeps
