@@ -23,7 +23,7 @@ var flagWords = map[string]string{
 	"kafka.address-map":      "--kafka-address-map ",
 }
 
-// commandWords is like flagWords, but for the suggestions to run a coordsvc command. These can also be named by an RPC.
+// commandWords has the words for the suggestions to run a coordsvc command, by the suggestion's RPC, field or setting.
 var commandWords = map[string]string{
 	"explain=false":  "coordsvc lookup",
 	"explain=true":   "coordsvc explain",
