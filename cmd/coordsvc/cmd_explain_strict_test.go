@@ -236,6 +236,32 @@ func TestStrictFailsIfTheTimeIsTooShortToJudgeALeaderOrTheQuorum(t *testing.T) {
 	}
 }
 
+func TestStrictFailsIfTheTimeIsTooShortToJudgeAFollower(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, n network) {
+		const follower = 2 // of the partition of group "a"
+		var hasRecovered atomic.Bool
+		topic := democluster.Orders
+		topic.Replicas = []int32{1}
+		layout := democluster.Layout{Brokers: 3, Voters: []int32{1}, OddGroups: stableGroups("a"), Topics: []democluster.Topic{topic}}
+		layout.Alter = func(node int32, _ kafkawire.Response) {
+			if node == follower && !hasRecovered.Load() {
+				time.Sleep(30 * time.Second)
+			}
+		}
+		s := n.startLayout(t, layout)
+		defer time.Sleep(3 * time.Minute) // lets the brokers finish
+
+		got := s.run(t, "explain", "--strict", "--timeout", "1s", "a")
+		require.Equal(t, exitFailed, got.code)
+		require.Contains(t, got.out, "could not check whether broker 2 holds up writes")
+		require.Contains(t, got.err, "--timeout")
+
+		hasRecovered.Store(true)
+		require.Equal(t, exitOK, s.run(t, "explain", "--strict", "--timeout", "1s", "a").code)
+	})
+}
+
 func TestStrictWaitsForASlowLeader(t *testing.T) {
 	t.Parallel()
 
