@@ -165,7 +165,6 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	default:
 		p.requestAccess(a, kind, keys, blamed, n)
 	}
-	a.Notices = keyNotes(keys, nil) // the brackets or quotes of a pasted list may be what is invalid or denied
 	if n > len(blamed) {
 		a.Cause += fmt.Sprintf(" The table shows the first %d.", len(blamed))
 	}

@@ -19,9 +19,9 @@ func lookupOf(keys ...string) string { return "lookup?" + url.Values{"keys": key
 
 func TestNotesNameTheKeysThatLookLikeAMistake(t *testing.T) {
 	simulate(t, consoletest.StartWithNames, func(t *testing.T, c client) {
-		c.get(lookupOf("GROUP", "a b", "my group", "c;d", "‘orders’")).requireText(t, http.StatusOK,
-			`"GROUP" looks like a header.`, `Each of "a b" and "c;d" looks like a list.`, ` ‘orders’ has quotes.`)
-		c.get(lookupOf("a 1", "a 2", "a 3", "a 4", "a 5", "a 6", "a 7")).requireText(t, http.StatusOK, `"a 5" and 2 more looks like a list.`)
+		c.get(lookupOf("GROUP", "a b", "my group")).requireText(t, http.StatusOK, `"GROUP" looks like a header.`, `"a b" looks like a list.`)
+		c.get(lookupOf("‘orders’")).requireText(t, http.StatusOK, ` ‘orders’ has quotes.`)
+		c.get(lookupOf("#1", "#2", "#3", "#4", "#5", "#6", "#7")).requireText(t, http.StatusOK, `"#5" and 2 more looks like a comment.`)
 
 		require.NotContains(t, c.get(lookupOf("my group", "eu,us", "ordres")).text(), "looks like")
 	})

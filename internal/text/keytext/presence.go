@@ -1,7 +1,6 @@
 package keytext
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,7 +16,7 @@ func WarningAt(lines []string, i int, exists bool) (warning Warning, ok bool) {
 
 	if exists {
 		kinds = slices.DeleteFunc(slices.Clone(kinds), func(odd oddity) bool { return odd.advice == ListAdvice })
-	} else if len(lines) > 1 || Words(lines[i]) != nil { // a label or a bullet without other lines is no list
+	} else if len(lines) > 1 || ReadLine(lines[i]).Names != nil { // a label or a bullet without other lines is no list
 		list := slices.IndexFunc(kinds, func(odd oddity) bool { return odd.problem == ListProblem })
 		kinds = slices.Insert(slices.Clone(kinds), list, oddity{hasListSyntax, ListProblem, ListAdvice})
 	}
@@ -30,42 +29,8 @@ func WarningAt(lines []string, i int, exists bool) (warning Warning, ok bool) {
 	return Warning{}, false
 }
 
-// hasListSyntax reports whether [Words] would split the key, or remove more than the quotes and whitespace around it, which
+// hasListSyntax reports whether [ReadLine] would split the key, or remove more than the quotes and whitespace around it, which
 // have warnings of their own.
 func hasListSyntax(key string) bool {
-	return strings.Join(Words(key), "") != Unquoted(strings.TrimSpace(key))
+	return strings.Join(ReadLine(key).Names, "") != Unquoted(strings.TrimSpace(key))
 }
-
-const (
-	// delimiters are the characters that end a word: whitespace, commas and the like, and brackets.
-	delimiters = `\s\pZ,;|，、；()\[\]{}`
-	plainChar  = `[^` + delimiters + doubleQuotes + singleQuotes + `]`
-	innerPair  = `[(\[{]` + plainChar + `*[)\]}]`
-	// bracketPair matches brackets that are part of a word, as in orders[1], {tenant} or {{group}}.
-	bracketPair = innerPair + `|[({](?:` + plainChar + `|` + innerPair + `)*[)}]`
-	quotedText  = `[` + doubleQuotes + `][^` + doubleQuotes + `]*[` + doubleQuotes + `]|[` + singleQuotes + `][^` + singleQuotes + `]*[` + singleQuotes + `]`
-)
-
-var (
-	// token matches a comment, a text in quotes, or a run of characters between delimiters.
-	token = regexp.MustCompile(`#\s.*|(?:` + quotedText + `):?|(?:[^` + delimiters + `]|` + bracketPair + `)+`)
-	// notAWord matches the tokens that only give a list its form: a comment, a label such as "groups:", or a bullet.
-	notAWord = regexp.MustCompile(`^#\s|:$|^[-*•()\[\]{}]+$`)
-	// listOfOne matches a token such as [orders].
-	listOfOne = regexp.MustCompile(`^\[([^\]]*)\]$`)
-)
-
-// Words returns the names in a list, or in one line of a list, such as JSON, YAML or a Python tuple. A name is a text in
-// quotes, or whatever stands between whitespace, separators and the list's brackets.
-func Words(line string) (words []string) {
-	for _, match := range token.FindAllString(line, -1) {
-		word := Unquoted(listOfOne.ReplaceAllString(match, "$1"))
-		if word != "" && !notAWord.MatchString(match) {
-			words = append(words, word)
-		}
-	}
-	return words
-}
-
-// Unquoted removes the quotes from both ends of a text.
-func Unquoted(text string) string { return strings.Trim(text, doubleQuotes+singleQuotes) }
