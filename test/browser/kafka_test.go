@@ -3,6 +3,7 @@ package browser
 import (
 	"bufio"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -21,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-const group = "my group"
+const group, cyrillicGroup, transactionalID = "my group", "заказы", "ledger-1"
 
 func TestKafkaBrokerFailsAndRecoversInTheConsole(t *testing.T) {
 	const version = "4.4.0"
@@ -40,7 +41,10 @@ func TestKafkaBrokerFailsAndRecoversInTheConsole(t *testing.T) {
 	require.NoError(t, err)
 	defer client.Close()
 	createTopic(t, client)
-	commit(t, client)
+	for _, name := range []string{group, cyrillicGroup, "orders"} {
+		commit(t, client, name)
+	}
+	initProducer(t, client)
 
 	b := newTabAt(t, serve(t, program, cluster))
 	b.open("/console")
@@ -53,6 +57,8 @@ func TestKafkaBrokerFailsAndRecoversInTheConsole(t *testing.T) {
 	}
 
 	requireAnswer("lookup", "is healthy", 0)
+	b.checkNames()
+	b.checkSecondPageOfKeys()
 	failing := coordinatorOf(t, client)
 	node, other := strconv.Itoa(int(failing)), strconv.Itoa(int(failing%3+1))
 	requireAnswer("explain?key=my+group", "Broker "+node+" is the coordinator for my group", 0)
@@ -62,7 +68,7 @@ func TestKafkaBrokerFailsAndRecoversInTheConsole(t *testing.T) {
 
 	cluster.Broker(failing).Kill()
 	requireAnswer("lookup", "broker "+node+" is down", 1)
-	commit(t, client) // waits until another broker has taken over
+	commit(t, client, group) // waits until another broker has taken over
 	requireAnswer("explain?key=my+group", "Broker "+strconv.Itoa(int(coordinatorOf(t, client)))+" is the coordinator", 0)
 	require.Contains(t, b.text(".replicas .down"), "Broker "+node)
 	requireAnswer("brokers", "2 of 3 brokers are up", 1)
@@ -74,7 +80,42 @@ func TestKafkaBrokerFailsAndRecoversInTheConsole(t *testing.T) {
 	requireAnswer("lookup", "is healthy", 0)
 	requireAnswer("brokers", "All 3 brokers are up", 0)
 	requireAnswer("ok-to-stop?nodeIds="+other, "\nSAFE to stop broker "+other, 0)
-	commit(t, client)
+	commit(t, client, group)
+
+	controller := activeController(t, client)
+	b.checkUntil("brokers", fmt.Sprintf("Broker %d is the active controller", controller))
+	require.NoError(t, cluster.Broker(controller).Stop())
+	b.checkUntil("brokers", "2 of 3 brokers are up")
+	successor := activeController(t, client)
+	require.NotEqual(t, controller, successor)
+	b.checkUntil("brokers", fmt.Sprintf("Broker %d is the active controller", successor))
+	b.look("kafka-new-controller")
+}
+
+// checkNames pastes lists of the keys that the test has created.
+func (b *tab) checkNames() {
+	for _, list := range []string{
+		`["my group", "\u0437\u0430\u043a\u0430\u0437\u044b", "ledger-1"]`,
+		"- my group\n- заказы\n- ledger-1",
+		" my group\nзаказы ledger-1",
+	} {
+		b.open("/console/lookup")
+		b.load(fill("#keys", list), click("#question button"))
+		b.press("Look up the names separately", "1 of 3 groups does not exist")
+		require.Equal(b.t, group+"\n"+cyrillicGroup+"\n"+transactionalID, b.typed("keys"), list)
+		require.Contains(b.t, b.text(".answer"), "A transactional id has this name")
+	}
+	b.look("kafka-names")
+	b.press("Look up the transactional id", "2 of 3 transactional ids do not exist")
+}
+
+func (b *tab) checkSecondPageOfKeys() {
+	b.open("/console/keys?pageSize=2")
+	require.Equal(b.t, []string{group, "orders"}, b.visibleTexts(".key bdi"))
+	b.load(clickOn("Next page"))
+	require.Contains(b.t, b.text(".pager"), "Page 2 of 2")
+	require.Equal(b.t, []string{cyrillicGroup}, b.visibleTexts(".key bdi"))
+	b.look("kafka-keys-page-2")
 }
 
 // checkUntil opens a page, and clicks "Check again" until the answer contains the text. A text that begins with a line
@@ -127,8 +168,8 @@ func createTopic(t *testing.T, client *kgo.Client) {
 	require.Zero(t, resp.Topics[0].ErrorCode)
 }
 
-// commit commits an offset for the group, and retries until Kafka accepts it.
-func commit(t *testing.T, client *kgo.Client) {
+// commit commits an offset for a group, and retries until Kafka accepts it.
+func commit(t *testing.T, client *kgo.Client, name string) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), client)
@@ -141,7 +182,7 @@ func commit(t *testing.T, client *kgo.Client) {
 		}
 
 		req := kmsg.NewPtrOffsetCommitRequest()
-		req.Group = group
+		req.Group = name
 		req.Topics = []kmsg.OffsetCommitRequestTopic{{
 			Topic: "orders", TopicID: metadata.Topics[i].TopicID, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{LeaderEpoch: -1}},
 		}}
@@ -158,4 +199,32 @@ func coordinatorOf(t *testing.T, client *kgo.Client) int32 {
 	require.NoError(t, err)
 	require.Zero(t, resp.Coordinators[0].ErrorCode)
 	return resp.Coordinators[0].NodeID
+}
+
+// initProducer makes Kafka remember the transactional id.
+func initProducer(t *testing.T, client *kgo.Client) {
+	t.Helper()
+	req := kmsg.NewPtrInitProducerIDRequest()
+	req.TransactionalID = new(transactionalID)
+	req.TransactionTimeoutMillis = 60_000
+	require.Eventually(t, func() bool {
+		resp, err := req.RequestWith(t.Context(), client)
+		return err == nil && resp.ErrorCode == 0
+	}, 2*time.Minute, 200*time.Millisecond)
+}
+
+// activeController returns the leader of the controller quorum, once there is one.
+func activeController(t *testing.T, client *kgo.Client) (leader int32) {
+	t.Helper()
+	req := kmsg.NewPtrDescribeQuorumRequest()
+	req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+	require.Eventually(t, func() bool {
+		resp, err := req.RequestWith(t.Context(), client)
+		if err != nil || resp.ErrorCode != 0 || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+			return false
+		}
+		leader = resp.Topics[0].Partitions[0].LeaderID
+		return true
+	}, 2*time.Minute, 200*time.Millisecond)
+	return leader
 }

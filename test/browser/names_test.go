@@ -39,9 +39,10 @@ func TestListOnOneLineGetsANoteButARealGroupDoesNot(t *testing.T) {
 	require.False(t, eval[bool](b, `!!document.querySelector(".notices")`))
 
 	b.paste("“orders”\nmy group\norders payments\nledger-1", "3 of 4 groups do not exist")
-	require.Contains(t, b.text(".notices"), `“orders” has quotes`)
-	require.Contains(t, b.text(".notices"), `"orders payments" looks like a list`)
+	require.Contains(t, b.text(".notices"), "Your text looks like a list")
 	b.look("names-notes")
+	b.press("Look up the names separately", "1 of 4 groups does not exist")
+	require.Equal(t, "orders\nmy group\npayments\nledger-1", b.typed("keys"))
 }
 
 // cutNames is a script that lists the names that reach beyond the window, or beyond their table cell.
