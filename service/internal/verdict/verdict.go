@@ -168,13 +168,23 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	}
 
 	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
-	for _, node := range j.MayShareHost {
+	s.blockedOnHost = j.worstAlone(j.MayShareHost)
+	return s.report(stopRules)
+}
+
+// worstAlone judges a stop of each node on its own, and returns the report that the operator must see. It returns nil if
+// all those stops are safe.
+func (j *Judge) worstAlone(nodes []int32) (worst *Report) {
+	for _, node := range nodes {
 		r := j.newStop([]int32{node}, false).report(stopRules)
-		if r.Verdict != Safe && (s.blockedOnHost == nil || r.weight() > s.blockedOnHost.weight()) {
-			s.blockedOnHost = r
+		if r.Verdict == Safe {
+			continue
+		}
+		if worst == nil || r.weight() > worst.weight() {
+			worst = r
 		}
 	}
-	return s.report(stopRules)
+	return worst
 }
 
 // weight ranks the reports that are not Safe, and is highest for the one that the operator must see. A fault in Kafka
