@@ -28,7 +28,7 @@ func TestUnreachableAdvertisedAddressesAreReportedOnce(t *testing.T) {
 		}
 
 		output := run("ok-to-stop 1 2")
-		require.Contains(t, output, "Stop them one at a time")
+		require.Contains(t, output, "Broker 1 alone doesn't pass this check either.")
 		require.Equal(t, 1, strings.Count(output, advice), output)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -160,6 +161,33 @@ func TestOkToStopAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
 		require.Greater(t, seen[verdict], 1000, "the random clusters must produce each verdict often")
 	}
+}
+
+func TestOneAtATimeIsAdvisedOnlyIfEachNodeMayStopInTheReferenceModel(t *testing.T) {
+	r := rand.New(rand.NewPCG(29, 3))
+	seen := map[bool]int{}
+	for range 5_000 {
+		m := randomModel(r)
+		stopping := randomSubset(r, m.running|m.voters>>modelBrokers<<modelBrokers, 0.35)
+		if stopping == 0 || m.running&^stopping == 0 {
+			continue
+		}
+
+		got := judgeOf(m.facts(), Options{}).Stop(members(stopping))
+		if got.Verdict == Safe || !got.lead().stopsTooMany() {
+			continue
+		}
+
+		isBlocked := func(node int32) bool { return m.stop(1<<node) != Safe }
+		eachMayStop := !slices.ContainsFunc(members(stopping), isBlocked)
+		seen[eachMayStop]++
+		action := got.Summary().Action.Text
+		require.Equal(t, eachMayStop, strings.Contains(action, "one at a time"), "%+v: %s", m, action)
+		checkSummary(t, got)
+	}
+
+	require.Greater(t, seen[true], 50)
+	require.Greater(t, seen[false], 50)
 }
 
 func TestIsWholeAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {

@@ -21,7 +21,7 @@ type Summary struct {
 	// lost", and Repair is the advice. Both are empty unless the verdict depends on a broker that has stopped.
 	IfLost, Repair string
 
-	lastStep string // the step that Action ends with
+	steps []suggest.Advice // the parts of Action
 }
 
 // maxHeadline keeps a headline readable at a glance. If the cause would make the headline longer than this many bytes, the
@@ -82,12 +82,11 @@ func (r *Report) Summary() Summary {
 	}
 	s.addNotChecked(r.NotChecked)
 
-	steps := r.nextSteps(lead)
+	s.steps = r.nextSteps(lead)
 	if lead.urgency() > urgencyOfStart {
-		steps = append([]suggest.Advice{r.outageAdvice}, steps...)
+		s.steps = append([]suggest.Advice{r.outageAdvice}, s.steps...)
 	}
-	s.Action = suggest.Join(steps...)
-	s.lastStep = steps[len(steps)-1].Text
+	s.Action = suggest.Join(s.steps...)
 
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
 		loss := partitions.Loss{Brokers: stopped, Leaderless: r.hasLeaderless()}
@@ -241,7 +240,9 @@ func (r *Report) nextSteps(lead Reason) []suggest.Advice {
 	switch {
 	case r.ignorable != nil && slices.Equal(r.ignorable, lead.toStart):
 		return []suggest.Advice{lead.action, r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))}
-	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
+	case lead.stopsTooMany():
+		return r.stepsForTooMany()
+	case lead.toStart != nil, lasting == nil:
 		return []suggest.Advice{lead.action}
 	case r.lastsOnlyUnchecked(), lead.suspects != nil:
 		return []suggest.Advice{lead.action, lasting[0].action}
@@ -254,6 +255,19 @@ func (r *Report) nextSteps(lead Reason) []suggest.Advice {
 		return lead.stepsAmong(lasting)
 	}
 	return []suggest.Advice{lead.action}
+}
+
+// stepsForTooMany returns the next steps if too many nodes would stop together. It advises stopping them one at a time only
+// if each of them may stop on its own. Otherwise the operator must first deal with what blocks a single node.
+func (r *Report) stepsForTooMany() []suggest.Advice {
+	blocked := r.blockedAlone
+	if blocked == nil {
+		return []suggest.Advice{suggest.Say("Stop them one at a time, and run this check before each stop.")}
+	}
+
+	name := english.Capitalized(english.Nodes(blocked.Nodes, blocked.Controllers))
+	steps := []suggest.Advice{suggest.Say(name, " alone doesn't pass this check either.")}
+	return append(steps, blocked.Summary().steps...)
 }
 
 // hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to

@@ -11,7 +11,10 @@ import (
 // action, and marks the gaps that the Reason covers.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
-		if reason.covers == nil || reason.action.Text != r.Summary().lastStep {
+		if reason.covers == nil {
+			continue
+		}
+		if steps := r.Summary().steps; reason.action.Text != steps[len(steps)-1].Text {
 			continue
 		}
 

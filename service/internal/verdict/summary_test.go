@@ -90,6 +90,41 @@ func TestOkToStopSummaryExplainsTheVerdictAndWhatToDo(t *testing.T) {
 	}
 }
 
+// The advice for a node that can't stop alone must offer no exception, because the operator would add it to the check of
+// all nodes.
+func TestOkToStopAdvisesOneAtATimeOnlyIfEachNodeMayStopAlone(t *testing.T) {
+	const (
+		oneAtATime = "Stop them one at a time, and run this check before each stop."
+		notAlone   = " alone doesn't pass this check either. "
+	)
+	byRack := func(c *cluster) { c.options.ByRack = true }
+
+	for name, c := range map[string]struct {
+		got  *Report
+		want string
+	}{
+		"a healthy cluster":   {judge(nodes("12")), oneAtATime},
+		"healthy controllers": {judge(nodes("89"), voters("189", "")), oneAtATime},
+		"a rack":              {judge(nodes("12"), voters("789", ""), byRack), oneAtATime},
+		"an ignored broker":   {judge(nodes("12"), topic("a", "1234", "123", 2), ignoreBroker4), oneAtATime},
+		"a broker is down":    {judge(nodes("12"), topic("a", "1234", "123", 1)), "Broker 1" + notAlone + "Start broker 4."},
+		"a broker is silent": {judge(nodes("12"), broker3IsSilent),
+			"Broker 1" + notAlone + "Check broker 3: start it if it has stopped, or restart it if it is hung."},
+		"one of them is loading": {judge(nodes("12"), broker1IsLoading),
+			"Broker 2" + notAlone + "Wait until broker 1 has finished loading."},
+		"one of them has the only replica": {judge(nodes("12"), topic("a", "2", "2", 1)),
+			"Broker 2" + notAlone + `Raise the replication factor of topic "a".`},
+		"another voter lags": {judge(nodes("89"), voters("189", "1")),
+			"Controller 8" + notAlone + "Start controller 1 if it is down, and wait until it has caught up."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			require.Equal(t, NotSafe, c.got.Verdict)
+			require.False(t, c.got.WaitingHelps)
+			require.Equal(t, suggest.Say(c.want), c.got.Summary().Action)
+		})
+	}
+}
+
 // A hung broker can look down to Kafka, although its process still runs. So the advice to start a broker must also mention
 // restarting it. That hint must appear even if the report has a worse problem, here a topic with a single replica.
 func TestAdviceForADownBrokerMentionsThatItMayBeHung(t *testing.T) {

@@ -110,6 +110,10 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name = from.name
 	r.Verdict = cmp.Or(r.Verdict, from.verdict)
 	r.isFault = r.isFault || r.Verdict != Unknown
+	if s.offersNoException && r.choice.exception != nil {
+		r.choice.exception = nil
+		r.Advice = r.choice.advice()
+	}
 	r.action = r.action.Or(r.Advice)
 	if !r.stopsTooMany() { // if too many nodes would stop, the headline needs no cause: it says "stop ... together"
 		r.cause = cmp.Or(r.cause, r.Message)
@@ -147,6 +151,9 @@ type Report struct {
 
 	ignorable partitions.Nodes // the brokers for which the advice offers --ignore-broker
 	remedies  []suggest.Advice // the steps of Advice, without its conclusion
+	// blockedAlone is set if too many nodes would stop, and one of them can't stop on its own either. It is the report for
+	// that node.
+	blockedAlone *Report
 }
 
 // Stop says whether the nodes may stop together.
@@ -185,6 +192,17 @@ func (j *Judge) worstAlone(nodes []int32) (worst *Report) {
 		}
 	}
 	return worst
+}
+
+// tryOneAtATime checks whether the operator could stop the nodes one at a time. If not, it returns the report for a node
+// that can't stop.
+func (s *Stop) tryOneAtATime() *Report {
+	judge := *s.Judge
+	judge.ByRack = false // the operator would name each node by its id
+	judge.ByHost = false
+	judge.offersNoException = true
+	judge.IndexByBroker()
+	return judge.worstAlone(s.Nodes)
 }
 
 // weight ranks the reports that are not Safe, and is highest for the one that the operator must see. A fault in Kafka
@@ -228,6 +246,10 @@ func (s *Stop) report(rules []rule) *Report {
 			reason.complete(rule, s)
 			r.Reasons = append(r.Reasons, *reason)
 		}
+	}
+
+	if slices.ContainsFunc(r.Reasons, Reason.stopsTooMany) { // never true for a single node, so this doesn't recurse
+		r.blockedAlone = s.tryOneAtATime()
 	}
 
 	r.Outcomes = s.outcomes()
@@ -274,16 +296,23 @@ func (r *Report) decide() {
 	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advise only on the problems that waiting won't fix
 		deciding = lasting
 	}
+	const notOnlyWaiting = "Waiting alone will not be enough."
 	conclusion := "Waiting will not help."
 	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
 	if r.lastsOnlyUnchecked() || waitsForHost {
 		deciding = slices.Concat(r.reasonsForMessage(), lasting)
-		conclusion = "Waiting alone will not be enough."
+		conclusion = notOnlyWaiting
 	}
 
 	var steps []suggest.Advice
 	if !r.WaitingHelps || slices.ContainsFunc(deciding, func(reason Reason) bool { return reason.outageFirst }) {
 		steps = append(steps, r.outageAdvice)
+	}
+	if blocked := r.blockedAlone; blocked != nil {
+		steps = append(steps, blocked.remedies...)
+		if blocked.WaitingHelps || blocked.lastsOnlyUnchecked() {
+			conclusion = notOnlyWaiting
+		}
 	}
 	for _, reason := range deciding {
 		steps = append(steps, reason.stepsAmong(deciding)...)

@@ -1,0 +1,60 @@
+package rpc
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// Kafka keeps listing a broker for some seconds after it has failed. These tests check the advice in that time.
+
+// afterEachFailure lets broker 2 fail in several ways, on several kinds of clusters, and runs check each time. It also runs
+// check without a failure.
+func afterEachFailure(t *testing.T, check func(t *testing.T, s *CoordinatorService, failed bool)) {
+	failures := map[string]func(*link, int32){
+		"crashed":  (*link).kill,
+		"frozen":   (*link).freeze,
+		"firewall": (*link).dropPackets,
+		"tunnel":   (*link).hangUp,
+		"healthy":  nil,
+	}
+	for _, scene := range []string{"staging", "zookeeper", "hidden-quorum"} {
+		for name, fail := range failures {
+			t.Run(scene+"/"+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					l := newLink(t, democluster.Scene(scene), time.Millisecond)
+					s := l.service(t)
+					time.Sleep(time.Second)
+					if fail != nil {
+						fail(l, 2)
+					}
+					check(t, s, fail != nil)
+				})
+			})
+		}
+	}
+}
+
+func TestOneAtATimeIsNotAdvisedRightAfterABrokerFailed(t *testing.T) {
+	t.Parallel()
+	afterEachFailure(t, func(t *testing.T, s *CoordinatorService, failed bool) {
+		req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{1, 3}, Strict: new(false)}
+		resp, err := invoke(t.Context(), s, req, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+		require.Equal(t, coordsvcv1.OkToStopResponse_NOT_SAFE, resp.GetVerdict())
+		require.False(t, resp.GetWaitingHelps())
+
+		action := resp.GetSummary().GetAction()
+		if failed {
+			require.Regexp(t, `^Broker 1 alone doesn't pass this check either\. .*broker 2`, action)
+			require.Contains(t, resp.GetAdvice(), "broker 2")
+		} else {
+			require.Equal(t, "Stop them one at a time, and run this check before each stop.", action)
+		}
+	})
+}
