@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,6 +56,33 @@ func TestOneAtATimeIsNotAdvisedRightAfterABrokerFailed(t *testing.T) {
 			require.Contains(t, resp.GetAdvice(), "broker 2")
 		} else {
 			require.Equal(t, "Stop them one at a time, and run this check before each stop.", action)
+		}
+	})
+}
+
+func TestIgnoredBrokerIsCalledRunningOnlyIfItResponds(t *testing.T) {
+	t.Parallel()
+	const (
+		running     = "Broker 2 is running, but an exception excludes it from the check."
+		stillListed = "Ignoring a broker doesn't skip the check of broker 2, because Kafka still lists it."
+	)
+	ignored := []int32{2}
+
+	afterEachFailure(t, func(t *testing.T, s *CoordinatorService, failed bool) {
+		stopRequest := &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreBrokers: ignored, Strict: new(false)}
+		stop, err := invoke(t.Context(), s, stopRequest, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+		require.Equal(t, !failed, stop.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE)
+
+		wholeRequest := &coordsvcv1.IsWholeRequest{IgnoreBrokers: ignored, Strict: new(false)}
+		whole, err := invoke(t.Context(), s, wholeRequest, (*CoordinatorService).IsWhole)
+		require.NoError(t, err)
+		require.Equal(t, !failed, whole.GetWhole())
+
+		for _, warnings := range [][]string{stop.GetWarnings(), whole.GetWarnings()} {
+			text := strings.Join(warnings, " ")
+			require.Equal(t, !failed, strings.Contains(text, running), text)
+			require.Equal(t, failed, strings.Contains(text, stillListed), text)
 		}
 	})
 }

@@ -96,6 +96,9 @@ func (s *Stop) ignoreWarnings() (list []string) {
 		list = append(list, fmt.Sprintf("Only %d of %s would be left, so Kafka could not elect any leader during the stop.", s.votersLeft(), voters))
 	}
 
+	if nodes := partitions.NodesOf(s.IgnoreBrokers).Where(partitions.NodesOf(s.unresponsive).Has); nodes != nil {
+		list = append(list, "Ignoring a broker doesn't skip the check of "+english.Brokers(nodes)+", because Kafka still lists "+english.Form(len(nodes), "it.", "them."))
+	}
 	if s.indispensable != nil {
 		list = append(list, "Ignoring a broker doesn't cover a partition that has other replicas, but no leader without "+english.Brokers(s.indispensable)+".")
 	}

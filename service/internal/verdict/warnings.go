@@ -156,7 +156,7 @@ func (j *Judge) ignoredBrokerWarnings() (list []string) {
 		switch {
 		case j.broker(node).Stale:
 			list = append(list, fmt.Sprintf("Ignoring a broker doesn't cover the stale metadata of broker %d, because Kafka can elect that broker as long as it is running.", node))
-		case j.runs(node):
+		case j.runs(node) && j.broker(node).Responds(): // Kafka lists a crashed or hung broker for a while
 			list = append(list, fmt.Sprintf("Broker %d is running, but an exception excludes it from the check.", node))
 		case !known:
 			list = append(list, fmt.Sprintf("The ignored broker %d has no replica that coordsvc can see.", node))
