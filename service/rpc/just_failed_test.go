@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
@@ -84,5 +85,18 @@ func TestIgnoredBrokerIsCalledRunningOnlyIfItResponds(t *testing.T) {
 			require.Equal(t, !failed, strings.Contains(text, running), text)
 			require.Equal(t, failed, strings.Contains(text, stillListed), text)
 		}
+	})
+}
+
+func TestErrorAboutAnUnknownBrokerCallsNoFailedBrokerRunning(t *testing.T) {
+	t.Parallel()
+	afterEachFailure(t, func(t *testing.T, s *CoordinatorService, failed bool) {
+		_, err := invoke(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{7}}, (*CoordinatorService).OkToStop)
+
+		want := "The running brokers are 1, 2 and 3"
+		if failed {
+			want = "Kafka lists brokers 1, 2 and 3"
+		}
+		require.Contains(t, status.Convert(err).Message(), want)
 	})
 }
