@@ -35,13 +35,27 @@ func kindOf(t coordsvcv1.KeyType) *keyKind {
 
 func (k *keyKind) count(n int) string { return english.Count(n, k.Noun) }
 
-// sentence turns a message from the API into a sentence, with a capital letter and final punctuation. It doesn't
-// capitalize a first word that looks like a name, such as coordsvc or a host.
-func sentence(message string) string {
+// capitalized begins a message with a capital letter, unless its first word looks like a name, such as coordsvc or a host.
+func capitalized(message string) string {
 	first, _, _ := strings.Cut(message, " ")
 	if first != "coordsvc" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
-		message = english.Capitalized(message)
+		return english.Capitalized(message)
 	}
+	return message
+}
+
+// joinClauses joins one or more clauses, as in "2 brokers are up, and broker 3 is down".
+func joinClauses(clauses []string) string {
+	last := len(clauses) - 1
+	if last == 0 {
+		return clauses[0]
+	}
+	return strings.Join(clauses[:last], ", ") + ", and " + clauses[last]
+}
+
+// sentence turns a message from the API into a sentence, with a capital letter (see capitalized) and final punctuation.
+func sentence(message string) string {
+	message = capitalized(message)
 	if message == "" || strings.ContainsAny(message[len(message)-1:], ".?:") {
 		return message
 	}
