@@ -54,3 +54,12 @@ func TestHeadlineOfBrokersCountsOnlyTheCheckedBrokers(t *testing.T) {
 		})
 	}
 }
+
+func TestHeadlineOfPartitionsCountsTheUncheckedBesideTheFailing(t *testing.T) {
+	layout := democluster.Layout{Brokers: 3, Groups: []string{"orders"}, OneReplica: true, Down: []int32{3}}
+	simulateSlowness(t, layout, slowBrokers(2), func(t *testing.T, c client) {
+		headline, tone := c.get("partitions?keyType=GROUP&timeout=1s").headline()
+		require.Equal(t, "16 of 50 coordinator partitions for groups are failing; coordsvc could not check 17 more", headline)
+		require.Equal(t, "bad", tone)
+	})
+}

@@ -73,6 +73,15 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
+// moreUnchecked returns the end of a headline that counts problems, or "" if n is 0. Without it, the n keys or partitions
+// that coordsvc could not check would seem to be fine.
+func moreUnchecked(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return "; coordsvc could not check " + english.Number(n) + " more"
+}
+
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	// Two kinds of gap are common even in a healthy cluster: coordsvc couldn't check whether coordinators serve their keys
