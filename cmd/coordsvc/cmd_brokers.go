@@ -86,9 +86,12 @@ func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coord
 }
 
 // mayLackBrokers reports whether the list of brokers may be incomplete, because the response has a gap (something that
-// coordsvc could not check). Gaps due to missing ACLs don't count: the command prints them, but neither retries nor fails.
+// coordsvc could not check). A missing ACL and an unknown active controller don't count: the command prints these gaps,
+// but neither retries nor fails.
 func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
-	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
+	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool {
+		return gap.GetMissingAcl() == nil && gap.GetKind() != "QUORUM"
+	})
 }
 
 // nodeIDs returns the brokers' node ids without duplicates. It skips addresses whose node id is unknown.

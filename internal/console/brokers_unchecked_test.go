@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"net/http"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -61,5 +62,20 @@ func TestHeadlineOfPartitionsCountsTheUncheckedBesideTheFailing(t *testing.T) {
 		headline, tone := c.get("partitions?keyType=GROUP&timeout=1s").headline()
 		require.Equal(t, "16 of 50 coordinator partitions for groups are failing; coordsvc could not check 17 more", headline)
 		require.Equal(t, "bad", tone)
+	})
+}
+
+func TestBrokersPageSaysThatItCouldNotReadTheActiveControllerInTime(t *testing.T) {
+	slowQuorum := func(_ int32, resp kafkawire.Response) bool {
+		_, isQuorum := resp.(*kafkawire.DescribeQuorumResponse)
+		return isQuorum
+	}
+	simulateSlowness(t, democluster.Layout{Brokers: 3}, slowQuorum, func(t *testing.T, c client) {
+		c.get("brokers").requireText(t, http.StatusOK, "All 3 brokers are up", "coordsvc could not check which node is the active controller.",
+			"Could not check: which node is the active controller")
+	})
+
+	simulateCluster(t, democluster.Scene("hidden-quorum"), func(t *testing.T, c client) {
+		require.NotContains(t, c.get("brokers").text(), "active controller", "an ACL is missing")
 	})
 }

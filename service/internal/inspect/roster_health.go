@@ -77,8 +77,23 @@ func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*Vi
 	return newView(m, nil), nil
 }
 
-// StatesGap returns a [Gap] that says that coordsvc could not check the health of the brokers. Pass it the error from
-// [Inspector.BrokerStates].
-func StatesGap(err error) Gap {
-	return Gap{Kind: GapBroker, Fact: "the health of the brokers", Cause: failed(err)}
+// StatesGaps returns the gaps that say what coordsvc could not check, because [Inspector.BrokerStates] has failed with
+// the given error.
+func StatesGaps(err error) []Gap {
+	why := failed(err)
+	return []Gap{{Kind: GapBroker, Fact: "the health of the brokers", Cause: why}, controllerGap(why)}
+}
+
+// ControllerGaps returns a gap if the time ran out before coordsvc could read the active controller. It returns nil for
+// a cause that another call would run into again, such as a missing ACL, and if the quorum is known to be down.
+func (view *View) ControllerGaps() []Gap {
+	unfinished := view.unfinishedQuorumCheck()
+	if unfinished == nil {
+		return nil
+	}
+	return []Gap{controllerGap(unfinished.Cause)}
+}
+
+func controllerGap(why Cause) Gap {
+	return Gap{Kind: GapQuorum, Fact: "which node is the active controller", Cause: why}
 }
