@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/url"
 	"slices"
 
@@ -48,64 +47,90 @@ func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}), nil
 }
 
+// A lookupProblem is one kind of result that the headline of a lookup counts, in the words for one key and for several.
+type lookupProblem struct{ singular, plural string }
+
+var (
+	lookupFailed   = lookupProblem{"has no known coordinator", "have no known coordinator"}
+	lookupTroubled = lookupProblem{"has a problem", "have a problem"}
+	lookupMissing  = lookupProblem{"does not exist", "do not exist"}
+	lookupAtRisk   = lookupProblem{"is at risk", "are at risk"}
+
+	// lookupProblems has the order of the headline.
+	lookupProblems = []lookupProblem{lookupFailed, lookupTroubled, lookupMissing, lookupAtRisk}
+)
+
+// countProblems returns how many keys have each problem, and how many keys coordsvc could not check.
+func countProblems(results []*result) (counts map[lookupProblem]int, unchecked int) {
+	counts = map[lookupProblem]int{}
+	for _, r := range results {
+		switch name := findingOf(r).name; {
+		case name == notChecked, name == notDescribed:
+			unchecked++
+		case r.GetError() != nil:
+			counts[lookupFailed]++
+		case name == doesNotExist:
+			counts[lookupMissing]++
+		case name == hasWarning:
+			counts[lookupAtRisk]++
+		case name != serving:
+			counts[lookupTroubled]++
+		}
+	}
+	return counts, unchecked
+}
+
+// headline has a clause for every problem that a key has, and then counts the keys that coordsvc could not check.
 func (s *findScreen) headline(results []*result) headline {
-	if len(results) == 1 {
+	total := len(results)
+	if total == 1 {
 		return keyHeadline(results[0])
 	}
 
-	var failed, troubled, missing, unchecked, atRisk int
-	for _, r := range results {
-		switch name := findingOf(r).name; {
-		case r.GetError() != nil:
-			failed++
-		case name == notChecked, name == notDescribed:
-			unchecked++
-		case name == doesNotExist:
-			missing++
-		case name == hasWarning:
-			atRisk++
-		case name != serving:
-			troubled++
+	counts, unchecked := countProblems(results)
+	counted := s.Kind.count(total)
+	all, none := "All "+counted, "None of the "+counted
+	if total == 2 {
+		all, none = "Both "+s.Kind.Noun+"s", "Neither "+s.Kind.Noun
+	}
+	hasError := func(r *result) bool { return r.GetError() != nil }
+	allFound := counts[lookupMissing] == 0 && !slices.ContainsFunc(results, hasError)
+	switch {
+	case counts[lookupMissing] == total:
+		return plainHeadline(none + " exists")
+	case allFound && len(counts)+unchecked == 0:
+		return plainHeadline(all + " have a coordinator")
+	case allFound:
+		return plainHeadline(all + " have a coordinator, but " + problemClauses(counts, unchecked, total, ""))
+	default:
+		return plainHeadline(problemClauses(counts, unchecked, total, " of "+counted))
+	}
+}
+
+// problemClauses returns a text such as "2 of 5 groups have a problem, and 1 does not exist". ofTotal follows the first
+// number, and is empty if the headline has already given the total.
+func problemClauses(counts map[lookupProblem]int, unchecked, total int, ofTotal string) string {
+	isAll := func(n int) bool { return n == total && ofTotal == "" }
+
+	var clauses []string
+	for _, p := range lookupProblems {
+		switch n := counts[p]; {
+		case isAll(n):
+			clauses = append(clauses, "each "+p.singular)
+		case n > 0:
+			clauses = append(clauses, english.Number(n)+ofTotal+" "+english.Form(n, p.singular, p.plural))
+			ofTotal = ""
 		}
 	}
 
-	counted := s.Kind.count(len(results))
-	all := "All " + counted
-	if len(results) == 2 {
-		all = "Both " + s.Kind.Noun + "s"
-	}
-	var text string
 	switch {
-	case failed > 0:
-		text = fmt.Sprintf("%d of %s %s no known coordinator", failed, counted, english.Form(failed, "has", "have"))
-	case missing == len(results) && missing == 2:
-		text = "Neither " + s.Kind.Noun + " exists"
-	case missing == len(results):
-		text = "None of the " + counted + " exists"
-	case missing > 0 && troubled > 0:
-		text = fmt.Sprintf("%d of %s %s a problem, and %d %s not exist",
-			troubled, counted, english.Form(troubled, "has", "have"), missing, english.Form(missing, "does", "do"))
-	case missing > 0:
-		text = fmt.Sprintf("%d of %s %s not exist", missing, counted, english.Form(missing, "does", "do"))
-	case troubled == len(results):
-		text = all + " have a coordinator, but each has a problem"
-	case troubled > 0:
-		text = fmt.Sprintf("%s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have"))
-	case unchecked == len(results):
-		text = all + " have a coordinator, but coordsvc could not check them"
-	case unchecked > 0:
-		text = fmt.Sprintf("%s have a coordinator, but coordsvc could not check %d", all, unchecked)
-	case atRisk == len(results):
-		text = all + " have a coordinator, but each is at risk"
-	case atRisk > 0:
-		text = fmt.Sprintf("%s have a coordinator, but %d %s at risk", all, atRisk, english.Form(atRisk, "is", "are"))
+	case clauses != nil:
+		return joinClauses(clauses) + moreUnchecked(unchecked)
+	case isAll(unchecked):
+		return "coordsvc could not check them"
 	default:
-		text = all + " have a coordinator"
+		return "coordsvc could not check " + english.Number(unchecked) + ofTotal
 	}
-	if unchecked > 0 && failed+missing+troubled > 0 { // otherwise the other keys would seem to be fine
-		text += "; coordsvc could not check " + english.Number(unchecked) + " more"
-	}
-	return plainHeadline(text)
 }
 
 // byCause divides the results into sections of keys that have the same status (see findingOf), cause and displayed advice.

@@ -43,7 +43,7 @@ func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 			require.Contains(t, b.text(".box details"), "before you start a replacement")
 			b.follow(`nav [href*=lookup]`, "Cluster coordsvc-demo is not healthy, because broker 2 is down")
 			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
-			b.follow(`#question button`, "1 of 2 groups has no known coordinator")
+			b.follow(`#question button`, "1 of 2 groups has no known coordinator, and 1 does not exist")
 			require.Equal(t, b.root+"/console/lookup?cluster=outage&keyType=GROUP&keys=orders&keys=billing-daily#answer", run(b, chromedp.Location()))
 			require.Zero(t, eval[int](b, "scrollY"), "the top bar must stay visible")
 			if !script {
