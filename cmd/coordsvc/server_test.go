@@ -112,7 +112,7 @@ func TestCLIPrintsAOneLineErrorIfACallToTheServiceFails(t *testing.T) {
 			{"keys" + trusted + secureGRPC, "", 3, "is a gRPC port"},
 			{"keys --server=http://" + plain + "/v1", "", 3, "without /v1 or /console"},
 			{"keys --cluster=eu --server=http://" + plain, "", 2, `--cluster, COORDSVC_CLUSTER or the settings file: there is no cluster "eu"`},
-			{"keys -b 7 --server=http://" + plain, "", 2, "coordsvc: --broker: broker 7"},
+			{"keys -b 7 --server=http://" + plain, "", 2, "coordsvc: --broker: no running broker has the id 7"},
 			{"keys -p 70 --server=http://" + plain, "", 2, "coordsvc: --partition: "},
 			{"keys --server=" + plain, "", 2, "is not a URL"},
 			{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},

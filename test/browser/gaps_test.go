@@ -50,8 +50,8 @@ func TestKeysListsTheRunningBrokersAndNamesTheOthers(t *testing.T) {
 	require.Contains(t, b.text(".unchecked"), "groups of broker 2")
 	b.look("gap-keys")
 
-	for _, nodes := range []string{"2", "1,99"} {
+	for nodes, want := range map[string]string{"2": "Broker 2 is not running", "1,99": "No running broker has the id 99"} {
 		b.open("/console/keys?cluster=outage&nodeIds=" + nodes)
-		require.Contains(t, b.text("#mistake"), "is not running", nodes)
+		require.Contains(t, b.text("#mistake"), want, nodes)
 	}
 }

@@ -52,7 +52,8 @@ def is_wider_than_its_schema(case, _):
 
 
 def depends_on_more_than_its_schema(case, response):
-    if case.operation.path == "/v1/keys" and ("is not running" in response.text or "has no partition" in response.text):
+    filter_errors = ("no running broker has the id", "is not running", "has no partition")
+    if case.operation.path == "/v1/keys" and any(text in response.text for text in filter_errors):
         return True
     if case.operation.path == "/v1/partitions" and "can't find broker" in response.text:
         return True
