@@ -195,6 +195,9 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	if f.name == doesNotExist { // omit the advice, which applies only to the first key
 		section.Reason, section.Problem.Text = "", cause
 	}
+	if similar := e.GetDescription().GetSimilarKey(); similar != "" {
+		section.Problem.Link = s.correction(p, same, similar)
+	}
 	if e.GetDescription().GetExistsAsOtherType() {
 		other := s.Kind.other()
 		question := url.Values{"keyType": {other.Type.String()}} // the form keeps all of its keys
@@ -204,4 +207,24 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)
 	}
 	return section
+}
+
+// correction returns a link that repeats the lookup, with the similar key in place of each key that is a misspelling of
+// it. If the keys are too many for a link, the link explains only the similar key.
+func (s *findScreen) correction(p *page, same []*result, similar string) *link {
+	keys := slices.Clone(s.Keys)
+	for _, r := range same {
+		i := slices.Index(keys, r.GetKey())
+		isMisspelling := r.GetExplanation().GetDescription().GetSimilarKey() == similar
+		if i >= 0 && isMisspelling {
+			keys[i] = similar
+		}
+	}
+
+	params := p.query("keyType", s.Kind.Type)
+	params["keys"] = keys
+	if corrected := p.link("lookup", params); len(corrected) <= maxLinkBytes {
+		return &link{"Look up " + shortName(similar).String() + " instead", corrected}
+	}
+	return new(p.explainLink(s.Kind, similar))
 }
