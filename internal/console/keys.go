@@ -48,11 +48,12 @@ func newKeyRow(p *page, kind *keyKind, key *coordsvcv1.CoordinatedKey) keyRow {
 }
 
 func (s *keysScreen) read(p *page) error {
-	err := p.fill(&s.req, "page")
+	err := p.fill(&s.req, "page", searchField)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
 	s.req.States = splitWords(s.req.GetStates())
 	s.Kind, s.Kinds, s.Boxes = p.chosenKind(), listedKinds, p.checkboxes()
 	p.Form = s
+	s.restartIfEdited(p)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package console_test
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -97,5 +98,31 @@ func TestPagesOfKeysStayFullIfLongNamesShortenTheResponses(t *testing.T) {
 		require.Len(t, first.listedKeys(), 200)
 		require.Equal(t, []string{"coordsvc keys (all pages)"}, first.findAll(`Copy as </span>([^<]*)`), "no single call returns this page")
 		require.Len(t, c.turn(first, "Next page").listedKeys(), 50)
+	})
+}
+
+func TestEditedSearchOfKeysStartsAtItsFirstPage(t *testing.T) {
+	layout := democluster.Layout{Brokers: 3, Groups: numberedNames("group-%02d", 90), TransactionalIDs: numberedNames("id-%02d", 90)}
+	simulateCluster(t, layout, func(t *testing.T, c client) {
+		third := c.get("keys?pageSize=2&page=3")
+		for _, edit := range []url.Values{
+			{"contains": {"-1"}}, {"keyType": {"TRANSACTION"}}, {"states": {"Stable"}}, {"active": {"true"}},
+			{"nodeIds": {"2"}}, {"partitions": {"1,2,3,4,5,6,7,8,9,10"}},
+		} {
+			for _, control := range []string{"Next page", "Previous page", "Last page", "Check again"} {
+				require.Contains(t, c.press(third, control, edit).text(), "Page 1 of", "%s after %v", control, edit)
+			}
+		}
+
+		token := c.get("/v1/keys?pageSize=2").findAll(`"nextPageToken":\s*"(.*?)"`)[0]
+		afterToken := c.get("keys?pageSize=2&pageToken=" + url.QueryEscape(token))
+		require.Equal(t, []string{"group-04", "group-05"}, c.turn(afterToken, "Next page").listedKeys())
+		require.Equal(t, []string{"group-10", "group-11"}, c.press(afterToken, "Next page", url.Values{"contains": {"-1"}}).listedKeys())
+
+		// The form spells this search differently from the URL, which is not an edit.
+		unedited := c.get("keys?pageSize=2&page=2&node_ids=3,1,3&states=Stable,Empty&active=1&contains=GROUP&keyType=group")
+		next := c.turn(unedited, "Next page")
+		next.requireText(t, http.StatusOK, "Page 3 of")
+		require.Len(t, c.formOf(next).fields["shownSearch"], 1)
 	})
 }
