@@ -170,14 +170,22 @@ type Ignored struct {
 	everyTopic bool
 }
 
-// String returns a list such as "2 topics, broker 7 and the controller quorum", or "".
+// String returns a list such as "2 topics, broker 7 and the controller quorum", or "". It lists user topics and Kafka's
+// own topics separately, so that neither kind hides the other behind "and 1 more".
 func (i Ignored) String() string {
+	own := TopicList{Names: filter(i.Topics.Names, isKafkasOwn)}
+	own.Count = len(own.Names)
+	user := TopicList{Names: filter(i.Topics.Names, func(topic string) bool { return !isKafkasOwn(topic) })}
+	user.Count = i.Topics.Count - own.Count
+
 	var parts []string
 	if i.everyTopic {
 		parts = append(parts, "all user topics")
+	} else if user.Count > 0 {
+		parts = append(parts, user.String())
 	}
-	if i.Topics.Count > 0 && (!i.everyTopic || slices.ContainsFunc(i.Topics.Names, isKafkasOwn)) {
-		parts = append(parts, i.Topics.String())
+	if own.Count > 0 {
+		parts = append(parts, own.String())
 	}
 	if i.Brokers != nil {
 		parts = append(parts, english.Brokers(i.Brokers))
