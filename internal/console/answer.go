@@ -29,6 +29,7 @@ type answer struct {
 	Headline headline
 	Cause    string
 	Effects  []string  // one line each, below the cause
+	Accepted []string  // the harm that the user accepts with the exceptions, one line each, above the effects
 	Action   string    // what to do, shown between the headline and the effects
 	Alarm    bool      // color the headline's background even though Verdict is empty
 	Checked  time.Time // when the check began; if it is zero, the page has no "Checked at" line

@@ -11,6 +11,7 @@ type verdictResponse interface {
 	GetSummary() *coordsvcv1.Summary
 	GetReasons() []*coordsvcv1.StopReason
 	GetIgnored() *coordsvcv1.Ignored
+	GetNotChecked() []*coordsvcv1.Gap
 	GetWaitingHelps() bool
 }
 

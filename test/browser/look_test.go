@@ -104,6 +104,8 @@ var views = map[string]string{
 	"partitions-hidden": "partitions?cluster=hidden",
 	"stop-not-safe":     "ok-to-stop?cluster=prod-eu&nodeIds=2",
 	"stop-safe":         "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
+	"stop-accepted":     "ok-to-stop?cluster=prod-eu&nodeIds=2&ignoreTopics=__*,orders",
+	"stop-needless":     "ok-to-stop?cluster=staging&nodeIds=2&ignoreTopics=orders",
 	"stop-wait":         "ok-to-stop?cluster=retired&nodeIds=2&ignoreTopics=scratch-*",
 	"stop-unknown":      "ok-to-stop?cluster=hidden&nodeIds=2",
 	"stop-all":          "ok-to-stop?cluster=outage&nodeIds=1,3",

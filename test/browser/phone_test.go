@@ -81,7 +81,8 @@ func TestLongTopicNameWrapsInAnExceptionAndInTheVerdict(t *testing.T) {
 
 	b := onPhone(t, 390, layout, "ok-to-stop?nodeIds=2")
 	b.look("long-topic-suggested")
-	b.follow(".exception button", `SAFE to stop broker 2, ignoring topic "`+topic+`"`)
+	b.follow(".exception button", "SAFE to stop broker 2, with exceptions")
+	require.Contains(t, b.text(".accepted"), topic)
 	b.look("long-topic-ignored")
 
 	layout.Down = []int32{2}

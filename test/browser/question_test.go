@@ -45,13 +45,13 @@ func TestBrokersPageShowsAnExceptionAndItsLinksKeepIt(t *testing.T) {
 	b.follow("nav [href*=keys]", "20 groups in scratch")
 	b.follow("#question button", "20 groups in scratch")
 	b.follow("nav [href*=brokers]", "All 3 brokers are up")
-	b.follow(brokerTwo, `SAFE to stop broker 2, ignoring topic "scratch"`)
+	b.follow(brokerTwo, "SAFE to stop broker 2, with exceptions")
 	require.Equal(t, "scratch", b.typed("ignoreTopics"))
 	b.follow(".options button", "NOT SAFE to stop broker 2")
 
 	require.Contains(t, b.text(".boxes"), `add an exception for topic "scratch"`)
 	b.look("advice-topic")
-	b.follow(".exception button", `SAFE to stop broker 2, ignoring topic "scratch"`)
+	b.follow(".exception button", "SAFE to stop broker 2, with exceptions")
 	b.do(fill("[name=ignoreTopics]", " "))
 	b.follow("#question button", "NOT SAFE to stop broker 2")
 }

@@ -1,0 +1,66 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// passesWithExceptions reports whether a check has passed, although its exceptions have left something out.
+func passesWithExceptions(resp verdictResponse) bool {
+	return len(resp.GetReasons()) == 0 && resp.GetIgnored().GetSummary() != ""
+}
+
+// showExceptions adds to the answer what the user accepts, if [passesWithExceptions] is true of resp. A response says
+// nothing about what it has ignored, so showExceptions repeats the check without the exceptions.
+func (a *answer) showExceptions[Req request, Resp verdictResponse](ctx context.Context, method rpc[Req, Resp], req Req, resp Resp) {
+	// The summary has a sentence about the ignored things among its effects, if that sentence is too long for a headline.
+	ignored := resp.GetIgnored().GetSummary() + "."
+	a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return strings.HasSuffix(effect, ignored) })
+
+	// This call bypasses [page.call], because its warnings and suggestions belong to a question that the user didn't ask.
+	full, err := method(ctx, withoutExceptions(req))
+	passes := err == nil && len(full.GetReasons()) == 0
+	if passes && len(full.GetNotChecked()) <= len(resp.GetNotChecked()) {
+		a.Cause = "The exceptions make no difference, because the check also passes without them."
+		return
+	}
+
+	a.Tone = warn
+	a.Alarm = true
+	a.Headline.Before += ", with exceptions"
+	a.Cause = "This check ignored " + ignored
+	a.Accepted = harmOf(full, err)
+	a.Effects = slices.DeleteFunc(a.Effects, func(effect string) bool { return slices.Contains(a.Accepted, effect) })
+}
+
+// harmOf returns sentences that say why a check without exceptions did not pass.
+func harmOf(full verdictResponse, err error) []string {
+	const cannotTell = "coordsvc cannot tell what the exceptions put at risk"
+	cause := full.GetSummary().GetCause()
+	effects := full.GetSummary().GetEffects()
+
+	switch {
+	case err != nil:
+		return []string{cannotTell + ". " + sentence(status.Convert(err).Message())}
+	case cause == "":
+		return effects
+	case slices.ContainsFunc(full.GetReasons(), (*coordsvcv1.StopReason).GetKnown):
+		return append([]string{sentence(cause)}, effects...)
+	default: // the cause may call coordsvc "it", so name coordsvc first
+		return append([]string{cannotTell + ", because " + cause + "."}, effects...)
+	}
+}
+
+func withoutExceptions[Req request](req Req) Req {
+	req = proto.CloneOf(req)
+	for _, name := range exceptions {
+		req.ProtoReflect().Clear(fieldOf(req, name))
+	}
+	return req
+}
