@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -63,4 +64,17 @@ func withoutExceptions[Req request](req Req) Req {
 		req.ProtoReflect().Clear(fieldOf(req, name))
 	}
 	return req
+}
+
+// healthyHeadline returns the start page's headline for a healthy cluster. Unlike the headline in the response, it leaves
+// out what the check has ignored.
+func (p *page) healthyHeadline(resp *coordsvcv1.IsWholeResponse) headline {
+	text := "The cluster is healthy"
+	if name := cmp.Or(p.Cluster.GetName(), resp.GetClusterId()); name != "" {
+		text = "Cluster " + name + " is healthy"
+	}
+	if len(resp.GetNotChecked()) > 0 {
+		text += ", as far as coordsvc can tell"
+	}
+	return plainHeadline(text)
 }

@@ -105,3 +105,18 @@ func TestSafeStaysGreenIfTheUserAcceptsNothing(t *testing.T) {
 }
 
 const everyException = "ignoreTopics=orders,__*&ignoreBrokers=7&ignoreQuorum=true&ignorePartitionCount=true"
+
+func TestStartPageShowsWhatItsExceptionsHide(t *testing.T) {
+	scene := democluster.Scene
+	runBoxTests(t, map[string]boxTest{
+		"a broker": {scene("retired"), "lookup?ignoreBrokers=4", "warn",
+			"Cluster prod is healthy, with exceptions This check ignored broker 4. " +
+				`What you accept Broker 4 is down. 1 partition of topic "logs" is under-replicated, with broker 4 out of the ISR.`},
+		"the quorum": {scene("controllers"), "lookup?ignoreQuorum=true", "warn",
+			"Cluster prod is healthy, with exceptions This check ignored the controller quorum. " +
+				"What you accept Controller 9 is down or lagging behind the quorum leader. " +
+				"Only 2 of the 3 quorum voters are available. The unavailable voter is controller 9."},
+		"needless exceptions": {scene("staging"), "lookup?" + everyException, "good",
+			"Cluster prod is healthy The exceptions make no difference, because the check also passes without them."},
+	})
+}

@@ -82,6 +82,7 @@ var views = map[string]string{
 	"start-30":      "lookup?cluster=prod-us",
 	"start-lagging": "lookup?cluster=healing",
 	"start-crash":   "lookup?cluster=crashed",
+	"start-ignored": "lookup?cluster=retired&ignoreBrokers=4",
 	"start-hidden":  "lookup?cluster=hidden",
 	"find": "lookup?cluster=outage&keys=" + strings.ReplaceAll("orders payments billing-daily billing-invoices billing-export billing-ledger "+
 		"checkout fraud-mailer invoices-archive audit-trail shipping-labels returns-export orders-projector", " ", "&keys="),
