@@ -120,3 +120,11 @@ func TestStartPageShowsWhatItsExceptionsHide(t *testing.T) {
 			"Cluster prod is healthy The exceptions make no difference, because the check also passes without them."},
 	})
 }
+
+func TestBrokersPageHasNoCheckMarkForASafeWithExceptions(t *testing.T) {
+	const icons = `Stop broker \d:</span> <span class="mark"><svg class="icon (\w+)`
+	simulateCluster(t, democluster.Scene("scratch"), func(t *testing.T, c client) {
+		assert.Equal(t, []string{"fine", "bad", "fine"}, c.get("brokers").findAll(icons))
+		assert.Equal(t, []string{"info", "info", "info"}, c.get("brokers?ignoreTopics=scratch").findAll(icons))
+	})
+}
