@@ -35,12 +35,11 @@ const docsPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'uns
 // docsFiles are the files of Swagger UI that the page needs.
 var docsFiles = []string{"swagger-ui.css", "swagger-ui-bundle.js", "favicon-32x32.png"}
 
-// docsPages returns the pages of the documentation by path.
+// docsPages returns the pages of the documentation by path, except for /docs itself, which depends on the settings.
 func docsPages() map[string]http.HandlerFunc {
 	pages := map[string]http.HandlerFunc{
 		"/openapi.json":  page(jsonContentType, openapi.JSON),
 		"/openapi3.json": page(jsonContentType, openapi.JSON3),
-		"/docs":          page("text/html; charset=utf-8", docsIndex),
 		"/docs/start.js": page("text/javascript; charset=utf-8", docsStart),
 	}
 	for _, name := range docsFiles {
@@ -54,14 +53,22 @@ func docsPages() map[string]http.HandlerFunc {
 	return pages
 }
 
-// consoleLink is relative, because a proxy may add a path prefix.
-const consoleLink = `<nav><a href="console/lookup">Back to the console</a></nav>`
-
-func registerDocs(gateway *runtime.ServeMux, hasConsole bool) error {
-	pages := docsPages()
+// docsHeader returns the HTML that /docs shows above Swagger UI.
+func docsHeader(hasConsole, needsToken bool) (html string) {
+	note := "This service needs a token. Enter it under <b>Authorize</b> before you try a call."
 	if hasConsole {
-		pages["/docs"] = page("text/html; charset=utf-8", bytes.Replace(docsIndex, []byte("<!-- console -->"), []byte(consoleLink), 1))
+		html = `<nav><a href="console/lookup">Back to the console</a></nav>` // relative, because a proxy may add a path prefix
+		note += " Signing in to the console doesn't apply to this page."
 	}
+	if needsToken {
+		html += `<p id="token">` + note + `</p>`
+	}
+	return html
+}
+
+func registerDocs(gateway *runtime.ServeMux, header string) error {
+	pages := docsPages()
+	pages["/docs"] = page("text/html; charset=utf-8", bytes.Replace(docsIndex, []byte("<!-- header -->"), []byte(header), 1))
 
 	for path, write := range pages {
 		if err := gateway.HandlePath(http.MethodGet, path, func(w http.ResponseWriter, r *http.Request, _ map[string]string) { write(w, r) }); err != nil {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestDocsPageLoadsAllItsAssetsFromThisServer(t *testing.T) {
@@ -47,6 +49,22 @@ func TestDocsPageLinksToTheConsoleOnlyIfItIsOn(t *testing.T) {
 		r := start(t, &fakeService{}, func(c *Config) { c.Console = isOn })
 		page := string(r.do(t, "GET", "/docs", "").body)
 		require.Equal(t, isOn, strings.Contains(page, `href="console/lookup"`))
+	}
+}
+
+func TestDocsPageSaysWhereTheTokenGoesOnlyIfOneIsNeeded(t *testing.T) {
+	tokens := testenv.File(t, "tokens", "ci:0123456789abcdef0123456789abcdef")
+	for _, tokenFile := range []string{tokens, ""} {
+		for _, hasConsole := range []bool{true, false} {
+			r := start(t, &fakeService{}, func(c *Config) {
+				c.Auth.TokenFile = tokenFile
+				c.Console = hasConsole
+			})
+			page := string(r.do(t, "GET", "/docs", "").body)
+			needsToken := tokenFile != ""
+			require.Equal(t, needsToken, strings.Contains(page, "Enter it under <b>Authorize</b>"))
+			require.Equal(t, needsToken && hasConsole, strings.Contains(page, "Signing in to the console doesn't apply"))
+		}
 	}
 }
 
