@@ -3,6 +3,7 @@ package keytext
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -50,11 +51,15 @@ func jsonArray(text string) (names []string, ok bool) {
 		return nil, false
 	}
 
-	for line := range strings.SplitSeq(text[:start+1]+"\n"+text[end:], "\n") {
-		if readPlainLine(line).Names != nil {
-			return nil, false
-		}
+	// The plain rule must find just this array, and not a comment around it or a name beside it.
+	var found []string
+	for line := range strings.SplitSeq(text[:start]+`["x"]`+text[end+1:], "\n") {
+		found = append(found, readPlainLine(line).Names...)
 	}
+	if !slices.Equal(found, []string{"x"}) {
+		return nil, false
+	}
+
 	for _, item := range items {
 		names = appendName(names, item)
 	}
@@ -67,24 +72,37 @@ const (
 
 	space  = `[\s\pZ]`
 	quotes = doubleQuotes + singleQuotes
+	symbol = `[^\pL\pN\s\pZ#_()\[\]{}` + separators + quotes + `]`
 	// listStart matches what may precede the first quoted name of a list, as in `groups: ` or `groups = [`.
 	listStart = `[^#` + separators + quotes + `]*(?:[(\[{]|:` + space + `)` + space + `*`
 	inQuotes  = `[` + doubleQuotes + `]([^` + doubleQuotes + `]*)[` + doubleQuotes + `]|[` + singleQuotes + `]([^` + singleQuotes + `]*)[` + singleQuotes + `]`
 )
 
 var (
-	bullet = regexp.MustCompile(`^(?:(?:[-–—*+•◦▪]+|\d+[.)])(?:` + space + `+|$))+`)
-	// label matches "groups:", or any text that ends by opening a list.
-	label   = regexp.MustCompile(`^.*:(?:` + space + `|$)|^.*[(\[{]$`)
-	comment = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
+	// bullet matches symbols such as - or ●, or a number such as "1.", before a name. It also matches YAML's --- line.
+	bullet = regexp.MustCompile(`^(?:(?:` + symbol + `+|\d+[.)])` + space + `+|[-*•]+$)+`)
+	// label matches "groups:" and "groups =", or any text that ends by opening a list.
+	label = regexp.MustCompile(`^.*(?::|` + space + `=)(?:` + space + `|$)|^.*[(\[{]$`)
+	// attachedLabel matches a label that touches the bracket of a list with several names, as in groups=[a, b] or Set(a b).
+	attachedLabel = regexp.MustCompile(`^([^#()\[\]{}` + separators + quotes + `]*[^\s\pZ#()\[\]{}])[(\[{][^)\]}]*[\s\pZ` + separators + `]`)
+	// nameEnd matches what ends a name without quotes. After a bullet, quotes in the middle belong to the name.
+	nameEnd            = regexp.MustCompile(`[` + separators + `]|` + space + `[` + quotes + `]`)
+	nameEndAfterBullet = regexp.MustCompile(`[` + separators + `]`)
+	comment            = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
 	// quotedName matches a name in quotes at the start of a text. Its last group is what follows, which is a colon after a label.
-	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + space + `|[` + separators + `)\]}:]|$)`)
+	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + space + `|[` + separators + `)\]}:.]|$)`)
 	// wholeList matches a list that has no separator. Braces and parentheses must hold several words, or none, because {tenant}
 	// is an ordinary name.
 	wholeList = regexp.MustCompile(`^\[((?:[^\[\]]|\[[^\[\]]*\])*)\]$|^[({]([^(){}]*` + space + `.*)?[)}]$`)
 )
 
 func readPlainLine(line string) ListLine {
+	line = withoutAttachedLabel(line)
+	end := nameEnd
+	if hasBullet(line) {
+		end = nameEndAfterBullet
+	}
+
 	var names []string
 	hasQuotes := false
 	unquotedEnd := len(line)
@@ -101,7 +119,7 @@ func readPlainLine(line string) ListLine {
 			continue
 		}
 
-		piece, after := cutAtSeparator(rest)
+		piece, after := cutBefore(end, rest)
 		if at := comment.FindStringIndex(piece); at != nil {
 			unquotedEnd = len(line) - len(rest) + at[0]
 			piece, after = piece[:at[0]], ""
@@ -137,14 +155,24 @@ func appendName(names []string, name string) []string {
 func isSeparator(r rune) bool        { return strings.ContainsRune(separators, r) }
 func isSeparatorOrSpace(r rune) bool { return isSeparator(r) || unicode.IsSpace(r) }
 
-// cutAtSeparator returns the text before the first separator, and the rest, which begins with that separator.
-func cutAtSeparator(text string) (piece, rest string) {
-	i := strings.IndexFunc(text, isSeparator)
-	if i < 0 {
+// cutBefore returns the text before the first match, and the rest, which begins with that match.
+func cutBefore(end *regexp.Regexp, text string) (piece, rest string) {
+	at := end.FindStringIndex(text)
+	if at == nil {
 		return text, ""
 	}
-	return text[:i], text[i:]
+	return text[:at[0]], text[at[0]:]
 }
+
+func withoutAttachedLabel(line string) string {
+	match := attachedLabel.FindStringSubmatch(line)
+	if match == nil || hasBullet(line) {
+		return line
+	}
+	return line[len(match[1]):]
+}
+
+func hasBullet(line string) bool { return bullet.MatchString(strings.TrimSpace(line)) }
 
 // withoutBullet removes the separators, the whitespace and the bullet from the start of a text.
 func withoutBullet(text string) string {
@@ -154,7 +182,7 @@ func withoutBullet(text string) string {
 
 // hasOnlySpaces reports whether a line has no separator, no bullet and no quotes. An apostrophe in a word is no quote.
 func hasOnlySpaces(line string) bool {
-	if strings.ContainsFunc(line, isSeparator) || bullet.MatchString(strings.TrimSpace(line)) {
+	if strings.ContainsFunc(line, isSeparator) || hasBullet(line) {
 		return false
 	}
 	for word := range strings.FieldsSeq(line) {

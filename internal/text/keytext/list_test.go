@@ -15,7 +15,7 @@ func namesIn(text string) (names []string) {
 }
 
 func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
-	for _, list := range []string{"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "a b[1] # old, unused"} {
+	for _, list := range []string{"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "GROUPS=(a b[1])", "a b[1] # old, unused"} {
 		assert.Equal(t, []string{"a", "b[1]"}, namesIn(list), list)
 	}
 	assert.Equal(t, []string{"o'brien", "o'neill"}, namesIn("o'brien o'neill"))
@@ -24,6 +24,7 @@ func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
 		"- orders team\n- b", "• orders team\n•\tb", "  * orders team \n  * b", "1. orders team\n2) b", "– orders team\n+ b",
 		"orders team, b", "orders team;b;", "orders team\tb", "orders team | b", "orders team、b",
 		"[orders team, b]", "{orders team, b}", "[orders team,\nb]", `"orders team" b`, "\"orders team\nb\"", "“orders team”\n‘b’",
+		"● orders team\n○ b", "· orders team\n> b", "groups=[orders team, b]", "groups = [orders team, b]", "Set(orders team, b)",
 		"my groups:\n- orders team # the \"old\" one\n- b", "my groups: orders team, b",
 	} {
 		assert.Equal(t, []string{"orders team", "b"}, namesIn(list), list)
@@ -36,6 +37,8 @@ func TestQuotesKeepANameTogether(t *testing.T) {
 		`('my group','a, b')`:            {"my group", "a, b"},
 		`["it's", 'a # b', 'x: y']`:      {"it's", "a # b", "x: y"},
 		`“o’brien and co” o'neill`:       {"o’brien and co", "o'neill"},
+		`orders "my group" billing`:      {"orders", "my group", "billing"},
+		`"a", "b".`:                      {"a", "b"},
 		`'o'brien'`:                      {"o'brien"},
 		`groups = ['a b']`:               {"a b"},
 		`dict_keys(['a', 'b'])`:          {"a", "b"},
@@ -59,6 +62,7 @@ func TestJSONArrayIsDecoded(t *testing.T) {
 		assert.Equal(t, []string{"заказы", `a "b", c\d `}, namesIn(list), list)
 	}
 	assert.Equal(t, []string{"a", "b", "c"}, namesIn("- a\n[\"b\"]\n- c"))
+	assert.Equal(t, []string{"a"}, namesIn("# groups: [\"x\"]\n- a"))
 }
 
 func TestNameWithPunctuationStaysWhole(t *testing.T) {
