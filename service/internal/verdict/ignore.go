@@ -12,10 +12,6 @@ import (
 // ignorableBrokers returns the brokers to suggest for --ignore-broker: those that are already stopped, and whose absence
 // makes the verdict Wait. It returns nil if the verdict is not Wait, or if the flag would not help.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
-	if r.offersNoException {
-		return nil
-	}
-
 	var stopped partitions.Nodes
 	var caused []string
 	for _, reason := range r.Reasons {

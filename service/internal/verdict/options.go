@@ -42,10 +42,6 @@ type Judge struct {
 	ignored map[string]bool // the names of the ignored topics
 	used    map[string]bool // the ignore patterns that match at least one topic; always includes "*"
 
-	// offersNoException keeps the advice from suggesting that a topic, a broker or a small quorum be ignored. It is set for
-	// [Stop.tryOneAtATime], because the operator would add such an exception to the check of all nodes together.
-	offersNoException bool
-
 	failingBrokers partitions.Nodes              // brokers that Metadata lists, but that are down or not responding
 	lostLeaders    func() partitions.LostLeaders // computed on first use, because it scans all partitions
 	byBroker       map[int32][]position          // the user partitions on each broker; nil until IndexByBroker is called

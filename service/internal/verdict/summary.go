@@ -266,8 +266,19 @@ func (r *Report) stepsForTooMany() []suggest.Advice {
 	}
 
 	name := english.Capitalized(english.Nodes(blocked.Nodes, blocked.Controllers))
-	steps := []suggest.Advice{suggest.Say(name, " alone doesn't pass this check either.")}
-	return append(steps, blocked.Summary().steps...)
+	steps := withoutExceptions(blocked.Summary().steps)
+	if suggest.Join(steps...).Text == "" {
+		steps = []suggest.Advice{suggest.Say("Check it on its own to find out why.")}
+	}
+	return slices.Insert(steps, 0, suggest.Say(name, " alone doesn't pass this check either."))
+}
+
+// withoutExceptions leaves out the steps that offer to accept a risk. It is for advice from the check of a single node,
+// because the operator would add such an exception to the check of all nodes, where it doesn't help.
+func withoutExceptions(steps []suggest.Advice) []suggest.Advice {
+	return filter(steps, func(step suggest.Advice) bool {
+		return !slices.ContainsFunc(step.Suggests, suggest.Suggestion.AcceptsRisk)
+	})
 }
 
 // hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to

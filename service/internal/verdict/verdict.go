@@ -110,10 +110,6 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name = from.name
 	r.Verdict = cmp.Or(r.Verdict, from.verdict)
 	r.isFault = r.isFault || r.Verdict != Unknown
-	if s.offersNoException && r.choice.exception != nil {
-		r.choice.exception = nil
-		r.Advice = r.choice.advice()
-	}
 	r.action = r.action.Or(r.Advice)
 	if !r.stopsTooMany() { // if too many nodes would stop, the headline needs no cause: it says "stop ... together"
 		r.cause = cmp.Or(r.cause, r.Message)
@@ -200,7 +196,6 @@ func (s *Stop) tryOneAtATime() *Report {
 	judge := *s.Judge
 	judge.ByRack = false // the operator would name each node by its id
 	judge.ByHost = false
-	judge.offersNoException = true
 	judge.IndexByBroker()
 	return judge.worstAlone(s.Nodes)
 }
@@ -309,7 +304,7 @@ func (r *Report) decide() {
 		steps = append(steps, r.outageAdvice)
 	}
 	if blocked := r.blockedAlone; blocked != nil {
-		steps = append(steps, blocked.remedies...)
+		steps = append(steps, withoutExceptions(blocked.remedies)...)
 		if blocked.WaitingHelps || blocked.lastsOnlyUnchecked() {
 			conclusion = notOnlyWaiting
 		}
