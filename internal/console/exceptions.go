@@ -6,38 +6,46 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// passesWithExceptions reports whether a check has passed, although its exceptions have left something out.
-func passesWithExceptions(resp verdictResponse) bool {
-	return len(resp.GetReasons()) == 0 && resp.GetIgnored().GetSummary() != ""
+// passesWithExceptions reports whether a check has passed, and may owe that to the page's exceptions.
+func (p *page) passesWithExceptions(resp verdictResponse) bool {
+	return len(resp.GetReasons()) == 0 && p.HasExceptions()
 }
 
-// showExceptions adds to the answer what the user accepts, if [passesWithExceptions] is true of resp. A response says
-// nothing about what it has ignored, so showExceptions repeats the check without the exceptions.
-func (a *answer) showExceptions[Req request, Resp verdictResponse](ctx context.Context, method rpc[Req, Resp], req Req, resp Resp) {
+// showExceptions adds to the answer what the user accepts, if [page.passesWithExceptions] is true of resp. A response says
+// nothing about the state of what it has ignored, so showExceptions repeats the check without the exceptions.
+func (p *page) showExceptions[Req request, Resp verdictResponse](a *answer, method rpc[Req, Resp], req Req, resp Resp) {
 	// The summary has a sentence about the ignored things among its effects, if that sentence is too long for a headline.
-	ignored := resp.GetIgnored().GetSummary() + "."
-	a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return strings.HasSuffix(effect, ignored) })
+	ignored := resp.GetIgnored().GetSummary()
+	if ignored != "" {
+		a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return strings.HasSuffix(effect, ignored+".") })
+	}
 
-	// This call bypasses [page.call], because its warnings and suggestions belong to a question that the user didn't ask.
+	// With less time than the first check, healthy brokers could seem not to respond. The call bypasses [page.call],
+	// because its warnings and suggestions belong to a question that the user didn't ask.
+	ctx, cancel := context.WithTimeout(p.r.Context(), p.timeout+doubleCheckTime)
+	defer cancel()
 	full, err := method(ctx, withoutExceptions(req))
 	passes := err == nil && len(full.GetReasons()) == 0
 	if passes && len(full.GetNotChecked()) <= len(resp.GetNotChecked()) {
-		a.Cause = "The exceptions make no difference, because the check also passes without them."
+		if ignored != "" {
+			a.Cause = "The exceptions make no difference, because the check also passes without them."
+		}
 		return
 	}
 
 	a.Tone = warn
 	a.Alarm = true
 	a.Headline.Before += ", with exceptions"
-	a.Cause = "This check ignored " + ignored
+	if ignored != "" {
+		a.Cause = "This check ignored " + ignored + "."
+	}
 	a.Accepted = harmOf(full, err)
-	a.Effects = slices.DeleteFunc(a.Effects, func(effect string) bool { return slices.Contains(a.Accepted, effect) })
+	a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return slices.Contains(a.Accepted, effect) })
 }
 
 // harmOf returns sentences that say why a check without exceptions did not pass.
@@ -48,7 +56,7 @@ func harmOf(full verdictResponse, err error) []string {
 
 	switch {
 	case err != nil:
-		return []string{cannotTell + ". " + sentence(status.Convert(err).Message())}
+		return []string{cannotTell + ", because the check fails without them."}
 	case cause == "":
 		return effects
 	case slices.ContainsFunc(full.GetReasons(), (*coordsvcv1.StopReason).GetKnown):

@@ -1,12 +1,18 @@
 package console_test
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/console"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -89,6 +95,45 @@ func TestSafeWithExceptionsIsNotGreenIfTheirHarmCannotBeCheckedInTime(t *testing
 		text, tone := c.get("ok-to-stop?nodeIds=2&ignoreTopics=orders&timeout=5s").box()
 		assert.Contains(t, text, `SAFE to stop broker 2, with exceptions This check ignored topic "orders". What you accept coordsvc cannot tell`)
 		assert.Equal(t, "warn", tone)
+	})
+}
+
+func TestExceptionForTopicsThatCannotBeReadIsNotGreen(t *testing.T) {
+	simulateCluster(t, democluster.Scene("hidden"), func(t *testing.T, c client) {
+		for _, path := range []string{"ok-to-stop?nodeIds=2&ignoreTopics=__*", "lookup?ignoreTopics=__*"} {
+			text, tone := c.get(path).box()
+			assert.Regexp(t, "with exceptions .*What you accept coordsvc cannot tell", text, path)
+			assert.Equal(t, "warn", tone, path)
+		}
+	})
+}
+
+// secondCheckAPI passes every OkToStop after 20 seconds, and records how much time each call was given.
+type secondCheckAPI struct {
+	scriptedAPI
+	given []time.Duration
+}
+
+func (*secondCheckAPI) ReadQuery(_ string, req proto.Message) error {
+	proto.Merge(req, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreQuorum: true})
+	return nil
+}
+
+func (api *secondCheckAPI) OkToStop(ctx context.Context, _ *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+	deadline, _ := ctx.Deadline()
+	api.given = append(api.given, time.Until(deadline))
+	time.Sleep(20 * time.Second)
+	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE, NodeIds: []int32{1}}, nil
+}
+
+// With only the rest of the page's time, the brokers of a slow cluster would seem not to respond.
+func TestCheckWithoutExceptionsGetsAsMuchTimeAsTheFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := &secondCheckAPI{scriptedAPI: scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}}
+		cfg := console.Config{DefaultTimeout: 30 * time.Second, MaxTimeout: 30 * time.Second, Logger: slog.Default()}
+		record(console.New(api, cfg), "/console/ok-to-stop?nodeIds=1&ignoreQuorum=true")
+
+		assert.Equal(t, []time.Duration{31 * time.Second, 31 * time.Second}, api.given)
 	})
 }
 

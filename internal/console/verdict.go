@@ -27,7 +27,7 @@ func (a *answer) addSummary(resp verdictResponse) {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
 		// Tell the user what the "ignore" options left out. The notice is needed only here, where the verdict is negative,
-		// because the text of a positive verdict already says what was ignored.
+		// because [page.showExceptions] covers a positive verdict.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
