@@ -73,3 +73,8 @@ func (s Set) With(more ...Suggestion) Set {
 	slices.SortFunc(all, compare)
 	return slices.CompactFunc(all, func(a, b Suggestion) bool { return compare(a, b) == 0 })
 }
+
+// AcceptsRisk reports whether the suggestion is an exception, or turns off strict checking.
+func (s Suggestion) AcceptsRisk() bool {
+	return s.Field == "strict" || strings.HasPrefix(s.Field, "ignore_")
+}

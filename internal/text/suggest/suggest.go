@@ -19,11 +19,6 @@ type Suggestion struct {
 	Values  []string `json:"values"`
 }
 
-// AcceptsRisk reports whether the suggestion is an exception, or turns off strict checking.
-func (s Suggestion) AcceptsRisk() bool {
-	return s.Field == "strict" || strings.HasPrefix(s.Field, "ignore_")
-}
-
 // These suggestions are the same in every response, except that the service fills in the value of Timeout.
 var (
 	Timeout              = Suggestion{Phrase: "a longer timeout", Field: "timeout"}
