@@ -17,6 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
+// A result is what Kafka reports, so it can name a broker that is down, until Kafka has elected a new leader. Kafka also
+// names a coordinator for a group that doesn't exist.
 func ExampleFinder() {
 	kafka := kfake.MustCluster(kfake.NumBrokers(1)) // a fake cluster, in place of your brokers
 	defer kafka.Close()
