@@ -17,7 +17,7 @@ func areAll(doubts []doubt, is func(doubt) bool) bool { return len(filter(doubts
 
 func topicsNotSeen(s *Stop) *Reason {
 	doubts := slices.Concat(s.topicDoubts(), s.resizeDoubts(), s.unreadDoubts(), s.zooKeeperDoubts())
-	deciding := filter(doubts, func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
+	deciding := filter(doubts, func(d doubt) bool { return d.makesUnknown && !d.Cause.ZooKeeper })
 	if deciding == nil {
 		return nil
 	}

@@ -77,57 +77,101 @@ func (s *Stop) hiddenTopics() (topics []string) {
 // topicDoubts returns what coordsvc could not check about user topics and their configs. As a rule, a failed request makes
 // the verdict Unknown, and so does a missing permission unless the caller has passed --no-strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
-	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
-		cause = cause.For(s.IAM)
-		if !slices.ContainsFunc(doubts, func(d doubt) bool { return d.Fact == fact && d.Cause == cause }) {
-			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
+	all := slices.Concat(s.defaultsDoubts(), s.observerDoubts())
+	if s.readsTopics() {
+		all = slices.Concat(all, s.listingDoubts(), s.visibilityDoubts(), s.configDoubts())
+	}
+
+	for _, d := range all {
+		d.Cause = d.Cause.For(s.IAM)
+		isSame := func(known doubt) bool { return known.Fact == d.Fact && known.Cause == d.Cause }
+		if !slices.ContainsFunc(doubts, isSame) {
+			doubts = append(doubts, d)
 		}
 	}
+	return doubts
+}
 
-	if s.facts.DefaultsNotSeen.Failed && s.isInDoubtWithoutConfigs(s.facts.DefaultsNotSeen) {
-		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
-	}
-	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
-		deniedButWanted := s.Strict && why == inspect.DescribeTopics
-		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether node "+english.Or(observers)+" hosts replicas of any topic", why, why.Failed || deniedButWanted)
-	}
-	if !s.readsTopics() {
-		return doubts
-	}
+func topicsGap(fact string, cause inspect.Cause) inspect.Gap {
+	return inspect.Gap{Kind: inspect.GapTopics, Fact: fact, Cause: cause}
+}
 
+func configsGap(fact string, cause inspect.Cause) inspect.Gap {
+	return inspect.Gap{Kind: inspect.GapTopicSettings, Fact: fact, Cause: cause}
+}
+
+// defaultsDoubts returns a doubt if the request for the brokers' default configs has failed, and the verdict needs them.
+func (s *Stop) defaultsDoubts() []doubt {
+	why := s.facts.DefaultsNotSeen
+	if !why.Failed || !s.isInDoubtWithoutConfigs(why) {
+		return nil
+	}
+	return []doubt{{Gap: configsGap("the default min.insync.replicas of every broker", why), makesUnknown: true}}
+}
+
+// observerDoubts returns a doubt if a stopping node looks like a controller without a vote, but may be a broker.
+func (s *Stop) observerDoubts() []doubt {
+	why := s.facts.HostsNotSeen
+	if why == (inspect.Cause{}) || s.Ignored.everyTopic {
+		return nil
+	}
+	observers := filter(s.Nodes, s.facts.OnlyObserves)
+	gap := topicsGap("whether node "+english.Or(observers)+" hosts replicas of any topic", why)
+	deniedButWanted := s.Strict && why == inspect.DescribeTopics
+	return []doubt{{Gap: gap, makesUnknown: why.Failed || deniedButWanted}}
+}
+
+// listingDoubts returns a doubt if coordsvc could not list the topics, or knows of topics that ACLs hide from the list.
+func (s *Stop) listingDoubts() []doubt {
+	why := s.facts.TopicsNotSeen
+	noList := why != (inspect.Cause{})
 	hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] })
-	noList := s.facts.TopicsNotSeen != (inspect.Cause{})
+
 	switch {
 	case noList && !s.Ignored.everyTopic:
-		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
+		return []doubt{{Gap: topicsGap("the user topics", why), makesUnknown: true}}
 	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so --no-strict accepts the doubt
-		add(inspect.GapTopics, "whether topic "+remoteLogMetadata+" exists", s.facts.TopicsNotSeen, s.Strict)
+		return []doubt{{Gap: topicsGap("whether topic "+remoteLogMetadata+" exists", why), makesUnknown: s.Strict}}
 	case slices.Equal(hidden, []string{remoteLogMetadata}):
-		add(inspect.GapTopics, "topic "+remoteLogMetadata, inspect.DescribeTopics, s.Strict)
+		return []doubt{{Gap: topicsGap("topic "+remoteLogMetadata, inspect.DescribeTopics), makesUnknown: s.Strict}}
 	case hidden != nil:
-		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" hidden by ACLs", inspect.DescribeTopics, s.Strict)
+		fact := english.Count(len(hidden), "topic") + " hidden by ACLs"
+		return []doubt{{Gap: topicsGap(fact, inspect.DescribeTopics), makesUnknown: s.Strict}}
+	default:
+		return nil
+	}
+}
+
+// visibilityDoubts returns a doubt for each broker that may hide topics without coordsvc knowing their names.
+func (s *Stop) visibilityDoubts() (doubts []doubt) {
+	if s.Ignored.everyTopic { // the pattern * also covers topics whose names coordsvc doesn't know
+		return nil
 	}
 
 	for _, node := range s.concernedBrokers() {
-		if s.Ignored.everyTopic { // the pattern * also covers topics whose names coordsvc doesn't know
-			break
-		}
 		switch v := s.facts.Visibility[node]; {
 		case v.Unlisted.Failed && slices.Contains(s.unresponsive, node): // the rules for such brokers name the cause
 		case v.NoACLs:
-			add(inspect.GapTopics, "topics that the brokers may hide", v.Unlisted, s.Strict && !v.Likely)
+			gap := topicsGap("topics that the brokers may hide", v.Unlisted)
+			doubts = append(doubts, doubt{Gap: gap, makesUnknown: s.Strict && !v.Likely})
 		case v.Likely:
 			wasDenied := v.Unlisted.MissingACL != inspect.ACL{}
 			lacksQuorum := s.facts.Quorum.ZooKeeper // with KRaft, the same missing ACL hides the quorum, which has its own rule
-			add(inspect.GapTopics, deniedTopics, v.Unlisted, s.Strict && wasDenied && lacksQuorum)
+			gap := topicsGap(deniedTopics, v.Unlisted)
+			doubts = append(doubts, doubt{Gap: gap, makesUnknown: s.Strict && wasDenied && lacksQuorum})
 		case v.Unlisted != inspect.Cause{}:
-			add(inspect.GapTopics, "topics that ACLs may hide", v.Unlisted, s.Strict)
+			gap := topicsGap("topics that ACLs may hide", v.Unlisted)
+			doubts = append(doubts, doubt{Gap: gap, makesUnknown: s.Strict})
 		}
 	}
+	return doubts
+}
 
+// configDoubts returns a doubt for each cause for which the configs of some topics could not be read.
+func (s *Stop) configDoubts() (doubts []doubt) {
 	for _, u := range s.noConfigs {
-		add(inspect.GapTopicSettings, "min.insync.replicas of "+u.topics.String(), u.cause, s.Strict || u.cause.Failed)
+		gap := configsGap("min.insync.replicas of "+u.topics.String(), u.cause)
+		doubts = append(doubts, doubt{Gap: gap, makesUnknown: s.Strict || u.cause.Failed})
 	}
 	return doubts
 }

@@ -13,7 +13,7 @@ import (
 
 func (s *Stop) notChecked() (gaps []inspect.Gap) {
 	for _, d := range s.doubts() {
-		if !d.decides {
+		if !d.makesUnknown {
 			gaps = append(gaps, d.Gap)
 		}
 	}

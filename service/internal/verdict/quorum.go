@@ -305,11 +305,11 @@ func (s *Stop) quorumDoubts() []doubt {
 	case s.skipsQuorum():
 		return nil
 	case q.NotSeen != inspect.Cause{}:
-		return []doubt{{gap, q.NotSeen.Failed || s.Strict}}
+		return []doubt{{Gap: gap, makesUnknown: q.NotSeen.Failed || s.Strict}}
 	case q.ByOffsets && unproven != nil:
 		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " is running", " are running")
 		gap.Cause.Text, gap.Brokers = "this Kafka version doesn't report when a voter last caught up", unproven
-		return []doubt{{gap, false}}
+		return []doubt{{Gap: gap, makesUnknown: false}}
 	default:
 		return nil
 	}

@@ -69,7 +69,7 @@ func hasFixableCause(gap inspect.Gap) bool {
 // mentioned in the message.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), hasFixableCause) {
-		doubts = append(doubts, doubt{gap, gap.Cause.Failed || s.Strict})
+		doubts = append(doubts, doubt{Gap: gap, makesUnknown: gap.Cause.Failed || s.Strict})
 	}
 	return doubts
 }

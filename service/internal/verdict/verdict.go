@@ -167,7 +167,7 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	if j.MayShareHost != nil { // the verdict relies on the exceptions for those brokers' topics, so it must name them
 		all := j.newStop(j.MayShareHost, false)
 		s.Ignored.Topics = all.Ignored.Topics
-		s.doubtsOnHost = filter(slices.Concat(all.topicDoubts(), all.resizeDoubts()), func(d doubt) bool { return !d.decides })
+		s.doubtsOnHost = filter(slices.Concat(all.topicDoubts(), all.resizeDoubts()), func(d doubt) bool { return !d.makesUnknown })
 	}
 
 	// Judge the brokers that may share the host one by one, because even a healthy cluster can't lose all of them at once.
