@@ -18,6 +18,8 @@ const (
 	freeTurns    = 3                     // this many batches may be in flight before the next waits for its turn
 	// keysPerFreeConnection keeps the batch on the last free connection small, so that uneven batches even out.
 	keysPerFreeConnection = 16
+	// keysToMeasurePace lets the pool notice that a slow broker has recovered, which takes two responses in a row.
+	keysToMeasurePace = 2
 )
 
 // takesOneKey reports whether the broker needs a request for each key.
@@ -37,14 +39,37 @@ func (p *pending) fullTurn() int {
 // takeTurn sets when the next batch may start, and returns how many keys this one should take. The caller holds Finder.mu.
 func (p *pending) takeTurn(from *line, lease *pool.Lease) int {
 	connections := max(1, p.f.cluster.Connections())
-	turn := lease.Latency() / time.Duration(connections)
-	p.turn = min(turn, p.turn+(turn-p.turn)/8) // it rises slowly, so that a distant broker doesn't set the turns of the others
+	p.updateTurn(lease.Latency() / time.Duration(connections))
 	p.nextTurn = time.Now().Add(p.turn)
+	return p.batchSize(from, lease, connections)
+}
 
+// updateTurn lowers the length of a turn at once, but raises it slowly, so that one distant broker doesn't make the batches
+// for the others wait.
+func (p *pending) updateTurn(turn time.Duration) {
+	slowlyRisen := p.turn + (turn-p.turn)/8
+	p.turn = min(turn, slowlyRisen)
+}
+
+// batchSize returns how many keys to send on the leased connection. The caller holds Finder.mu.
+func (p *pending) batchSize(from *line, lease *pool.Lease, connections int) int {
 	pace := max(1, lease.Pace())
-	share := (from.queued + p.inFlight + connections - 1) / connections
-	free := connections - p.activeBatches() + 1
-	full := min(p.fullTurn(), int(2*p.turn/pace), free*keysPerFreeConnection) // a slow broker fills a turn with fewer keys
-	answerable := max(2, int(max(maxBatchTime, lease.Latency())/pace))        // it takes two responses to measure the pace again
-	return min(max(minKeys, share, full), answerable, p.f.cfg.PipelineWindow)
+
+	// Many callers: the batch takes the keys that have gathered for its turn, unless the brokers are too slow to answer them
+	// in two turns, or few connections are free.
+	gatheredInTurn := p.fullTurn()
+	answeredInTwoTurns := int(2 * p.turn / pace)
+	freeConnections := connections - p.activeBatches() + 1
+	leavingRoomForOthers := freeConnections * keysPerFreeConnection
+	forManyCallers := min(gatheredInTurn, answeredInTwoTurns, leavingRoomForOthers)
+
+	// One large call: its keys spread evenly over all connections.
+	forLargeCall := (from.queued + p.inFlight + connections - 1) / connections
+
+	// One slow broker: it must not hold up more keys than it answers soon.
+	patience := max(maxBatchTime, lease.Latency())
+	forSlowBroker := max(keysToMeasurePace, int(patience/pace))
+
+	wanted := max(minKeys, forLargeCall, forManyCallers)
+	return min(wanted, forSlowBroker, p.f.cfg.PipelineWindow)
 }
