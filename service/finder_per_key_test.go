@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,8 +47,18 @@ type callerLoad struct {
 
 // meanCall returns how long the calls took on average after the warm-up.
 func (r *rig) meanCall(load callerLoad) time.Duration {
+	took := r.timeCalls(load)
+	var total time.Duration
+	for _, d := range took {
+		total += d
+	}
+	return total / time.Duration(len(took))
+}
+
+// timeCalls returns how long each call took after the warm-up.
+func (r *rig) timeCalls(load callerLoad) []time.Duration {
 	from := time.Now().Add(load.warmUp)
-	var total, calls atomic.Int64
+	took := make([][]time.Duration, load.callers)
 	var callers sync.WaitGroup
 	for caller := range load.callers {
 		callers.Go(func() {
@@ -60,14 +69,13 @@ func (r *rig) meanCall(load callerLoad) time.Duration {
 				began := time.Now()
 				r.requireFound(r.find(10*time.Second, keys...))
 				if began.After(from) {
-					total.Add(int64(time.Since(began)))
-					calls.Add(1)
+					took[caller] = append(took[caller], time.Since(began))
 				}
 			}
 		})
 	}
 	callers.Wait()
-	return time.Duration(total.Load() / calls.Load())
+	return slices.Concat(took...)
 }
 
 // With 256 callers, each of the 12 connections carries 21 keys at a time, so no schedule does better than 1.107.
@@ -152,5 +160,20 @@ func TestOldBrokerGetsItsShareAgainWhenItIsNoLongerSlow(t *testing.T) {
 
 		moveAway(r.stubs[0], distantRoundTrip, usualPerRequest)
 		require.InEpsilon(t, before, r.meanCall(load), 0.15)
+	})
+}
+
+// If the distant broker set the turns, a call for a near one would wait 25 ms: the distant round trip over 12 connections.
+func TestOneDistantOldBrokerDoesNotDelayTheCallsForTheOthers(t *testing.T) {
+	const near, distant = 5 * time.Millisecond, 300 * time.Millisecond
+	onDistantOldKafka(t, 3, func(r *rig) {
+		moveAway(r.stubs[0], near, usualPerRequest)
+		moveAway(r.stubs[1], near, usualPerRequest)
+		moveAway(r.stubs[2], distant, usualPerRequest)
+
+		took := r.timeCalls(callerLoad{callers: 16, keys: 1, maxPause: 2 * time.Millisecond, warmUp: 2 * time.Second, lasts: time.Second})
+		tookAtNearBrokers := slices.DeleteFunc(took, func(d time.Duration) bool { return d >= distant/3 })
+		slices.Sort(tookAtNearBrokers)
+		require.Less(t, tookAtNearBrokers[len(tookAtNearBrokers)*99/100], 3*near)
 	})
 }
