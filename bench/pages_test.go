@@ -26,18 +26,27 @@ func TestFiguresInDocPagesMatchTheSavedBenchmarkResults(t *testing.T) {
 	}
 }
 
+func TestEverySavedFigureMustBePrinted(t *testing.T) {
+	r := newResults()
+	require.NoError(t, r.load())
+	require.NoError(t, r.checkAllPrinted())
+
+	r.Figures["one key"][ourName]["p99"] = series{1}
+	require.ErrorContains(t, r.checkAllPrinted(), `no page prints "p99" of "coordsvc" in "one key"`)
+}
+
 func TestRatioOfTwoBenchmarkResultsUsesTheirMedians(t *testing.T) {
-	b := &bench{results: newResults()}
-	b.record("load", "coordsvc", map[figure]series{p50: {30, 10, 20}})
-	b.record("load", "kadm service", map[figure]series{p50: {5, 8, 40}})
-	cells, err := b.results.versus("load", p50)
+	b := &bench{measured: newResults()}
+	b.record("load", "coordsvc", p50, 30, 10, 20)
+	b.record("load", "kadm service", p50, 5, 8, 40)
+	cells, err := b.measured.versus("load", p50)
 	require.NoError(t, err)
 	require.Equal(t, "20 (10–30) | 8 (5–40)", cells)
-	ratio, err := b.results.ratio("load", "coordsvc", "kadm service", p50)
+	ratio, err := b.measured.ratio("load", "coordsvc", "kadm service", p50)
 	require.NoError(t, err)
 	require.Equal(t, "2.5", ratio)
-	_, err = b.results.versus("load", p99)
-	require.ErrorContains(t, err, `no "p99" of "coordsvc" in "load"`)
+	_, err = b.measured.versus("load", keysPerSecond)
+	require.ErrorContains(t, err, `no "keys/s" of "coordsvc" in "load"`)
 }
 
 func TestBenchmarkResultsAreRoundedToTwoSignificantDigits(t *testing.T) {

@@ -13,7 +13,7 @@ const resultsFile = "results.json"
 // results holds the measured values of all rounds, from which docs/performance.md and part of README.md are generated.
 type results struct {
 	Parts map[string]machine
-	// Figures holds the values by measurement, contender and quantity, such as ["64 callers"]["coordsvc"]["p99"].
+	// Figures holds the values by measurement, contender and quantity, such as ["64 callers"]["coordsvc"]["keys/s"].
 	Figures map[string]map[string]map[figure]series
 }
 
@@ -21,21 +21,25 @@ func newResults() *results {
 	return &results{Parts: map[string]machine{}, Figures: map[string]map[string]map[figure]series{}}
 }
 
-func (b *bench) record(measurement, contender string, found map[figure]series) {
-	all := b.results.Figures
+// record adds values to the figure f of the part that is running.
+func (b *bench) record(measurement, contender string, f figure, values ...float64) {
+	all := b.measured.Figures
 	if all[measurement] == nil {
 		all[measurement] = map[string]map[figure]series{}
 	}
-	all[measurement][contender] = found
+	if all[measurement][contender] == nil {
+		all[measurement][contender] = map[figure]series{}
+	}
+	all[measurement][contender][f] = append(all[measurement][contender][f], values...)
 }
 
 // series returns the value of quantity f in each round, or an error if no run has measured f.
 func (r *results) series(measurement, contender string, f figure) (series, error) {
-	found, ok := r.Figures[measurement][contender]
-	if !ok || len(found[f]) == 0 && f != brokersCPU { // stub brokers have no CPU time of their own
+	found := r.Figures[measurement][contender][f]
+	if len(found) == 0 {
 		return nil, fmt.Errorf("the results have no %q of %q in %q", f, contender, measurement)
 	}
-	return found[f], nil
+	return found, nil
 }
 
 // load reads the saved results, if there are any.

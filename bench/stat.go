@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A series holds one value per benchmark round of a measured quantity, such as p99 latency.
+// A series holds one value per benchmark round of a measured quantity, such as keys per second.
 type series []float64
 
 func (s series) median() float64 {
@@ -47,9 +47,6 @@ func (s *series) UnmarshalText(text []byte) error {
 
 // String formats the series as "median (min–max)", or as the median alone if all values round to the same number.
 func (s series) String() string {
-	if len(s) == 0 {
-		return "–"
-	}
 	if least, most := rounded(slices.Min(s)), rounded(slices.Max(s)); least != most {
 		return fmt.Sprintf("%s (%s–%s)", rounded(s.median()), least, most)
 	}

@@ -20,18 +20,14 @@ func (b *bench) compareLatency(name string, c *cluster, contenders ...*contender
 		return err
 	}
 
-	medians := map[*contender]series{}
 	for range b.rounds {
 		took, err := timeInTurns(c, contenders, 2*b.duration)
 		if err != nil {
 			return err
 		}
 		for x, calls := range took {
-			medians[x] = append(medians[x], calls.median())
+			b.record(name, x.name, p50, calls.median())
 		}
-	}
-	for x, found := range medians {
-		b.record(name, x.name, map[figure]series{p50: found})
 	}
 	return nil
 }
