@@ -18,20 +18,19 @@ type machine struct {
 	Rounds                                        int
 	Round, Took                                   string
 	// Stolen is the percentage of the CPU time that the host gave to other machines.
-	Stolen int
+	Stolen float64
 }
 
 // describe returns the conditions under which a part of the benchmark has just run. Its arguments are the time and the
 // CPU counters at the start of that part.
 func (b *bench) describe(began time.Time, before processors) (machine, error) {
 	now, err := processorTime()
-	used, stolen := now.used-before.used, now.stolen-before.stolen
 	return machine{
 		Date: began.Format("2 January 2006"), Commit: b.commit,
 		Hardware: fmt.Sprintf("%s, %d cores, %s of memory", cpuModel(), runtime.NumCPU(), totalMemory()),
 		System:   kernel() + ", " + runtime.Version(), Java: java(), Modules: strings.Join(modules(), ", "),
 		Rounds: b.rounds, Round: b.duration.String(), Took: time.Since(began).Round(time.Second).String(),
-		Stolen: int(100 * stolen / max(1, used+stolen)),
+		Stolen: now.stolenSince(before),
 	}, err
 }
 
