@@ -49,6 +49,29 @@ func TestRatioOfTwoBenchmarkResultsUsesTheirMedians(t *testing.T) {
 	require.ErrorContains(t, err, `no "keys/s" of "coordsvc" in "load"`)
 }
 
+func TestWordsAboutSpeedFollowFromTheFigures(t *testing.T) {
+	for _, test := range []struct {
+		f            figure
+		ours, theirs float64
+		want         string
+	}{
+		{keysPerSecond, 210, 100, "2.1 times as fast"},
+		{keysPerSecond, 109, 100, "about as fast"},
+		{keysPerSecond, 92, 100, "about as fast"},
+		{keysPerSecond, 89, 100, "11% slower"},
+		{p50, 100, 120, "1.2 times as fast"},
+		{p50, 105, 100, "about as fast"},
+		{p50, 200, 100, "50% slower"},
+	} {
+		b := &bench{measured: newResults()}
+		b.record("load", ourName, test.f, test.ours)
+		b.record("load", kadmService, test.f, test.theirs)
+		got, err := b.measured.speed("load", test.f)
+		require.NoError(t, err)
+		require.Equal(t, test.want, got, "%+v", test)
+	}
+}
+
 func TestBenchmarkResultsAreRoundedToTwoSignificantDigits(t *testing.T) {
 	for x, want := range map[float64]string{0: "0", 0.453: "0.45", 9.97: "10", 109: "110", 16387: "16,000"} {
 		require.Equal(t, want, rounded(x))
