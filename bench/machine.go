@@ -19,6 +19,8 @@ type machine struct {
 	Round, Took                                   string
 	// Stolen is the percentage of the CPU time that the host gave to other machines.
 	Stolen float64
+	// MemoryLimit is the container's memory limit in MiB that coordsvc was configured for, or 0 if it had no limit.
+	MemoryLimit int `json:",omitempty"`
 }
 
 // describe returns the conditions under which a part of the benchmark has just run. Its arguments are the time and the
