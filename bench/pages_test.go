@@ -35,6 +35,24 @@ func TestEverySavedFigureMustBePrinted(t *testing.T) {
 	require.ErrorContains(t, r.checkAllPrinted(), `no page prints "p99" of "coordsvc" in "one key"`)
 }
 
+func TestRowForExplainIsPrintedOnlyIfItWasMeasured(t *testing.T) {
+	const page, row = "../docs/performance.md", "| `explain --strict` of 10,000 groups |"
+	r := newResults()
+	require.NoError(t, r.load())
+
+	r.Parts["explain"] = machine{Rounds: 1}
+	r.Figures["explain --strict"] = map[string]map[figure]series{ourName: {callTime: {1234}}}
+	pages, err := r.pages()
+	require.NoError(t, err)
+	require.Contains(t, pages[page], row+" 1,200 |\n\n## Memory")
+
+	delete(r.Parts, "explain")
+	delete(r.Figures, "explain --strict")
+	pages, err = r.pages()
+	require.NoError(t, err)
+	require.NotContains(t, pages[page], "explain --strict")
+}
+
 func TestRatioOfTwoBenchmarkResultsUsesTheirMedians(t *testing.T) {
 	b := &bench{measured: newResults()}
 	b.record("load", "coordsvc", p50, 30, 10, 20)
