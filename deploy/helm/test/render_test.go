@@ -36,7 +36,7 @@ const chart = "../coordsvc"
 var helms = map[string]string{"Helm 4": "../../../.tools/helm4", "Helm 3": "../../../.tools/helm3"}
 
 // kubeVersions are the Kubernetes versions for which eachFile renders the chart. The chart itself accepts 1.30 or later.
-var kubeVersions = []string{"1.34.0", "1.37.0"}
+var kubeVersions = []string{"1.34.0", "1.38.0"}
 
 func TestMain(m *testing.M) {
 	for name, program := range helms {
