@@ -18,7 +18,7 @@ import (
 )
 
 // kubernetes lists the Kubernetes versions that the chart is tested on. Each has a directory in tools/kubernetes.
-var kubernetes = []string{"1.37", "1.34"}
+var kubernetes = []string{"1.38", "1.34"}
 
 // helms lists the names of the Helm binaries in .tools.
 var helms = []string{"helm4", "helm3"}

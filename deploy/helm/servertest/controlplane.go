@@ -28,7 +28,7 @@ type controlPlane struct {
 }
 
 // build runs the script tools/kubernetes/build, and returns the directory with the script's output. The argument name says
-// what to build: a Kubernetes version such as "1.37", or "kwok", or "crds" for the custom resource definitions. The script
+// what to build: a Kubernetes version such as "1.38", or "kwok", or "crds" for the custom resource definitions. The script
 // reuses the results of earlier runs.
 func build(ctx context.Context, name string) (folder string, err error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(repository, "tools", "kubernetes", "build"), name)
