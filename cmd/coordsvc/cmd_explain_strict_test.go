@@ -15,6 +15,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -99,11 +100,12 @@ func TestKeyHasTheSameDiagnosisInACallOfAnySize(t *testing.T) {
 	crashedLeader.Crashed = []int32{30}
 
 	layouts := map[string]democluster.Layout{"stuck groups": withStuckGroups(600), "crashed leader": crashedLeader}
-	for scene := range strings.FieldsSeq(`staging catching-up scratch retired controllers resized no-quorum hidden-topic hidden-quorum prod-eu
+	names := strings.Fields(`staging catching-up scratch retired controllers resized no-quorum hidden-topic hidden-quorum prod-eu
 		prod-us outage demo-outage healing empty vendor hidden crashed no-controller loading hidden-minimum redpanda old-single no-address
 		one-down one-replica one-replica-down refused-quorum no-quorum-api poisoned damaged failed-disk failed-disks cut-off unheard-topic
 		frozen behind stale migration zookeeper migration-frozen no-listener no-listener-hidden racks starting loading-logs no-controllers
-		observer new-disk`) {
+		observer new-disk`)
+	for _, scene := range testenv.Sample(names, 3) {
 		layouts[scene] = democluster.Scene(scene)
 	}
 

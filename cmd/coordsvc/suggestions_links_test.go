@@ -29,7 +29,7 @@ var (
 func TestEveryLinkOfTheConsoleLeadsToAnAnswer(t *testing.T) {
 	t.Parallel()
 
-	inEachTrouble(t, func(t *testing.T, _ string, s *advisingService) {
+	inEveryNthTrouble(t, 5, func(t *testing.T, _ string, s *advisingService) {
 		seen := map[string]bool{}
 		for _, path := range firstPages {
 			from, err := url.Parse(s.url + "/console/" + path + "&cluster=eu&timeout=2s")

@@ -86,9 +86,14 @@ var advertisesClosedPorts = democluster.Layout{Brokers: 3, Groups: democluster.N
 
 // inEachTrouble runs a test once for each of the troubles, and returns when all runs have ended.
 func inEachTrouble(t *testing.T, test func(t *testing.T, name string, s *advisingService)) {
+	inEveryNthTrouble(t, 1, test)
+}
+
+// inEveryNthTrouble is like inEachTrouble, but outside the full run, it takes only a sample of the troubles.
+func inEveryNthTrouble(t *testing.T, nth int, test func(t *testing.T, name string, s *advisingService)) {
 	all := troubles()
 	t.Run("trouble", func(t *testing.T) {
-		for _, name := range slices.Sorted(maps.Keys(all)) {
+		for _, name := range testenv.Sample(slices.Sorted(maps.Keys(all)), nth) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				simulate(t, func(t *testing.T, n network) { test(t, name, all[name](t, n)) })

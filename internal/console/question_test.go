@@ -13,6 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestConsoleAndRESTAcceptTheSameBrackets(t *testing.T) {
@@ -119,10 +120,11 @@ func TestLongListIsNeverCached(t *testing.T) {
 
 func TestAdviceOnPagesNamesNoFlags(t *testing.T) {
 	command := regexp.MustCompile(`(?s)<pre.*?</pre>`)
-	for _, scene := range []string{
+	scenes := []string{
 		"scratch", "retired", "controllers", "resized", "no-quorum", "hidden", "hidden-topic", "hidden-quorum", "hidden-minimum",
 		"one-replica", "refused-quorum", "no-quorum-api", "demo-outage", "old-single",
-	} {
+	}
+	for _, scene := range testenv.Sample(scenes, 3) {
 		start := func(t testing.TB, changes ...func(*server.Config)) *consoletest.Site {
 			return consoletest.StartScenes(t, map[string]democluster.Layout{scene: democluster.Scene(scene)}, changes...)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -61,7 +62,7 @@ const faults = `(() => {
 func (b *tab) look(name string) {
 	b.await(complete)
 	for _, width := range []int64{320, 390, 768, 1000, 1280} {
-		for _, scheme := range []string{"dark", "light"} {
+		for _, scheme := range schemesAt(width) {
 			call(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
 			b.do(chromedp.EmulateViewport(width, 800))
 			view := fmt.Sprintf("%s-%d-%s", name, width, scheme)
@@ -72,6 +73,19 @@ func (b *tab) look(name string) {
 				require.NoError(b.t, os.WriteFile(filepath.Join(*pictures, view+".png"), run(b, chromedp.CaptureScreenshot()), 0o600))
 			}
 		}
+	}
+}
+
+// schemesAt returns the color schemes to check at a width. The scheme changes only the colors, so outside the full run,
+// the narrowest and the widest page stand for the others in dark mode.
+func schemesAt(width int64) []string {
+	switch {
+	case testenv.InFullRun(), *pictures != "", width == 1280:
+		return []string{"dark", "light"}
+	case width == 320:
+		return []string{"dark"}
+	default:
+		return []string{"light"}
 	}
 }
 

@@ -28,12 +28,23 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const chart = "../coordsvc"
 
 // helms maps the name of each Helm version to the path of its binary.
 var helms = map[string]string{"Helm 4": "../../../.tools/helm4", "Helm 3": "../../../.tools/helm3"}
+
+// helmsForTables returns the Helm versions for a test with a long table of values. Helm 3 renders every values file in each
+// run, but these tables only in the full run.
+func helmsForTables() map[string]string {
+	if testenv.InFullRun() {
+		return helms
+	}
+	return map[string]string{"Helm 4": helms["Helm 4"]}
+}
 
 // kubeVersions are the Kubernetes versions for which eachFile renders the chart. The chart itself accepts 1.30 or later.
 var kubeVersions = []string{"1.34.0", "1.38.0"}

@@ -12,6 +12,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // This file tests one rule: a list of peers is final, so the source ranges apply only to an API port without a list.
@@ -52,10 +54,11 @@ var peerLists = map[string]peerList{
 }
 
 func TestSourceRangesApplyOnlyToAPortWithoutAList(t *testing.T) {
+	runs := []struct{ helm, chosen string }{{"Helm 4", ""}, {"Helm 3", ""}, {"Helm 4", "Local"}, {"Helm 4", "Cluster"}}
 	for grpcName, grpc := range peerLists {
 		for restName, rest := range peerLists {
 			for _, login := range []string{"no login", "tokens"} {
-				for _, run := range []struct{ helm, chosen string }{{"Helm 4", ""}, {"Helm 3", ""}, {"Helm 4", "Local"}, {"Helm 4", "Cluster"}} {
+				for _, run := range testenv.Sample(runs, len(runs)) {
 					t.Run(fmt.Sprintf("gRPC %s/REST %s/%s/%s %s", grpcName, restName, login, run.helm, run.chosen), func(t *testing.T) {
 						t.Parallel()
 						checkSourceRanges(t, helms[run.helm], grpc, rest, login, run.chosen)

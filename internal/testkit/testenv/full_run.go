@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -25,4 +26,15 @@ func Size[T any](quick, full T) T {
 	}
 
 	return quick
+}
+
+// Sample returns all cases in the full run, and otherwise every nth of them, beginning with the first.
+func Sample[T any](cases []T, n int) (sample []T) {
+	if InFullRun() {
+		return cases
+	}
+	for chunk := range slices.Chunk(cases, n) {
+		sample = append(sample, chunk[0])
+	}
+	return sample
 }
