@@ -70,25 +70,29 @@ const (
 	separators       = ",;\t|，、；"
 	opening, closing = "([{", ")]}"
 
-	space  = `[\s\pZ]`
-	quotes = doubleQuotes + singleQuotes
-	symbol = `[^\pL\pN\s\pZ#_()\[\]{}` + separators + quotes + `]`
+	space    = `[\s\pZ]`
+	quotes   = doubleQuotes + singleQuotes
+	brackets = `()\[\]{}`
+	symbol   = `[^\pL\pN\s\pZ#_` + brackets + separators + quotes + `]`
 	// listStart matches what may precede the first quoted name of a list, as in `groups: ` or `groups = [`.
 	listStart = `[^#` + separators + quotes + `]*(?:[(\[{]|:` + space + `)` + space + `*`
 	inQuotes  = `[` + doubleQuotes + `]([^` + doubleQuotes + `]*)[` + doubleQuotes + `]|[` + singleQuotes + `]([^` + singleQuotes + `]*)[` + singleQuotes + `]`
 )
 
 var (
-	// bullet matches symbols such as - or ●, or a number such as "1.", before a name. It also matches YAML's --- line.
-	bullet = regexp.MustCompile(`^(?:(?:` + symbol + `+|\d+[.)])` + space + `+|[-*•]+$)+`)
+	// lineBullet matches any symbol, such as ● or ✅, or a number such as "1.", before the first name of a line.
+	lineBullet = regexp.MustCompile(`^` + space + `*(?:` + symbol + `+` + space + `|\d+[.)](?:` + space + `|$))`)
+	// bullet matches the common bullets, which may also stand alone or before a later name, and YAML's --- line.
+	bullet = regexp.MustCompile(`^(?:[-–—*+•●]+(?:` + space + `+|$))+`)
 	// label matches "groups:" and "groups =", or any text that ends by opening a list.
 	label = regexp.MustCompile(`^.*(?::|` + space + `=)(?:` + space + `|$)|^.*[(\[{]$`)
-	// attachedLabel matches a label that touches the bracket of a list with several names, as in groups=[a, b] or Set(a b).
-	attachedLabel = regexp.MustCompile(`^([^#()\[\]{}` + separators + quotes + `]*[^\s\pZ#()\[\]{}])[(\[{][^)\]}]*[\s\pZ` + separators + `]`)
-	// nameEnd matches what ends a name without quotes. After a bullet, quotes in the middle belong to the name.
-	nameEnd            = regexp.MustCompile(`[` + separators + `]|` + space + `[` + quotes + `]`)
-	nameEndAfterBullet = regexp.MustCompile(`[` + separators + `]`)
-	comment            = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
+	// attachedLabel matches a text and a bracket that encloses the rest of the line, as in groups=[a, b] or Set(a b).
+	attachedLabel = regexp.MustCompile(`^([^#` + brackets + separators + quotes + `]*[^\s\pZ#` + brackets + `])` +
+		`[(\[{]((?:[^` + brackets + `]|[(\[{][^` + brackets + `]*[)\]}])*)[)\]}]?` + space + `*$`)
+	// A name without quotes ends at a separator. In a line that has none and no bullet, it ends at the next quoted name.
+	separator     = regexp.MustCompile(`[` + separators + `]`)
+	nextQuotation = regexp.MustCompile(space + `(?:` + inQuotes + `)`)
+	comment       = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
 	// quotedName matches a name in quotes at the start of a text. Its last group is what follows, which is a colon after a label.
 	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + space + `|[` + separators + `)\]}:.]|$)`)
 	// wholeList matches a list that has no separator. Braces and parentheses must hold several words, or none, because {tenant}
@@ -97,10 +101,15 @@ var (
 )
 
 func readPlainLine(line string) ListLine {
-	line = withoutAttachedLabel(line)
-	end := nameEnd
-	if hasBullet(line) {
-		end = nameEndAfterBullet
+	hasBullet := lineBullet.MatchString(line)
+	if hasBullet {
+		line = line[len(lineBullet.FindString(line)):]
+	} else {
+		line = withoutAttachedLabel(line)
+	}
+	end := separator
+	if !hasBullet && !separator.MatchString(line) {
+		end = nextQuotation
 	}
 
 	var names []string
@@ -133,7 +142,7 @@ func readPlainLine(line string) ListLine {
 
 	text := line[:unquotedEnd]
 	unsplit := bareName(strings.TrimFunc(text, isSeparatorOrSpace))
-	if hasOnlySpaces(text) {
+	if !hasBullet && hasOnlySpaces(text) {
 		names = nil
 		for word := range strings.FieldsSeq(unsplit) {
 			names = appendName(names, bareName(word))
@@ -164,15 +173,14 @@ func cutBefore(end *regexp.Regexp, text string) (piece, rest string) {
 	return text[:at[0]], text[at[0]:]
 }
 
+// withoutAttachedLabel removes the text before a bracket that holds several words. So orders[1] stays whole.
 func withoutAttachedLabel(line string) string {
 	match := attachedLabel.FindStringSubmatch(line)
-	if match == nil || hasBullet(line) {
+	if match == nil || !strings.ContainsFunc(match[2], isSeparatorOrSpace) {
 		return line
 	}
 	return line[len(match[1]):]
 }
-
-func hasBullet(line string) bool { return bullet.MatchString(strings.TrimSpace(line)) }
 
 // withoutBullet removes the separators, the whitespace and the bullet from the start of a text.
 func withoutBullet(text string) string {
@@ -180,9 +188,9 @@ func withoutBullet(text string) string {
 	return text[len(bullet.FindString(text)):]
 }
 
-// hasOnlySpaces reports whether a line has no separator, no bullet and no quotes. An apostrophe in a word is no quote.
+// hasOnlySpaces reports whether a line has no separator and no quotes. An apostrophe in a word is no quote.
 func hasOnlySpaces(line string) bool {
-	if strings.ContainsFunc(line, isSeparator) || hasBullet(line) {
+	if strings.ContainsFunc(line, isSeparator) {
 		return false
 	}
 	for word := range strings.FieldsSeq(line) {

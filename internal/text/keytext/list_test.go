@@ -51,6 +51,15 @@ func TestQuotesKeepANameTogether(t *testing.T) {
 	}
 }
 
+func TestNameKeepsWhatIsInsideItWhereverItStandsInAList(t *testing.T) {
+	for _, name := range []string{"orders(eu west)", "${A:-a b}", `the "big" one`, `orders team "x"`, "class of '99"} {
+		assert.Equal(t, []string{name, "b"}, namesIn(name+", b"))
+		assert.Equal(t, []string{"b", name}, namesIn("b, "+name))
+		assert.Equal(t, []string{name}, namesIn("- "+name))
+	}
+	assert.Equal(t, []string{"🚀 launch"}, namesIn("- 🚀 launch\n–\n+\n1."))
+}
+
 func TestJSONArrayIsDecoded(t *testing.T) {
 	const first, second = `"\u0437\u0430\u043a\u0430\u0437\u044b"`, `"a \"b\", c\\d "`
 	for _, list := range []string{
