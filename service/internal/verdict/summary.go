@@ -266,19 +266,25 @@ func (r *Report) stepsForTooMany() []suggest.Advice {
 	}
 
 	name := english.Capitalized(english.Nodes(blocked.Nodes, blocked.Controllers))
-	steps := withoutExceptions(blocked.Summary().steps)
-	if suggest.Join(steps...).Text == "" {
-		steps = []suggest.Advice{suggest.Say("Check it on its own to find out why.")}
-	}
+	steps := blocked.withoutExceptions(blocked.Summary().steps)
 	return slices.Insert(steps, 0, suggest.Say(name, " alone doesn't pass this check either."))
 }
 
-// withoutExceptions leaves out the steps that offer to accept a risk. It is for advice from the check of a single node,
-// because the operator would add such an exception to the check of all nodes, where it doesn't help.
-func withoutExceptions(steps []suggest.Advice) []suggest.Advice {
-	return filter(steps, func(step suggest.Advice) bool {
-		return !slices.ContainsFunc(step.Suggests, suggest.Suggestion.AcceptsRisk)
+// withoutExceptions turns steps from the report about a single node into steps for the check of all nodes. It offers no
+// exception, because the operator would add it to that check, where it doesn't help.
+func (r *Report) withoutExceptions(steps []suggest.Advice) []suggest.Advice {
+	kept := filter(steps, func(step suggest.Advice) bool {
+		return step.Text != "" && !slices.ContainsFunc(step.Suggests, suggest.Suggestion.AcceptsRisk)
 	})
+	for _, reason := range r.Reasons {
+		if reason.choice.exception != nil { // its remedy was part of a step that offers the exception
+			kept = append(kept, suggest.Say(reason.choice.remedy, "."))
+		}
+	}
+	if kept == nil {
+		kept = append(kept, suggest.Say("Check ", english.Nodes(r.Nodes, r.Controllers), " on its own to find out what else prevents its stop."))
+	}
+	return kept
 }
 
 // hasLeaderless reports whether a partition that counts against the verdict has no leader now. The partition may belong to

@@ -113,7 +113,7 @@ func TestOkToStopAdvisesOneAtATimeOnlyIfEachNodeMayStopAlone(t *testing.T) {
 		"one of them is loading": {judge(nodes("12"), broker1IsLoading),
 			"Broker 2" + notAlone + "Wait until broker 1 has finished loading."},
 		"one of them has the only replica": {judge(nodes("12"), topic("a", "2", "2", 1)),
-			"Broker 2" + notAlone + "Check it on its own to find out why."},
+			"Broker 2" + notAlone + `Raise the replication factor of topic "a".`},
 		"another voter lags": {judge(nodes("89"), voters("189", "1")),
 			"Controller 8" + notAlone + "Start controller 1 if it is down, and wait until it has caught up."},
 	} {

@@ -304,7 +304,7 @@ func (r *Report) decide() {
 		steps = append(steps, r.outageAdvice)
 	}
 	if blocked := r.blockedAlone; blocked != nil {
-		steps = append(steps, withoutExceptions(blocked.remedies)...)
+		steps = append(steps, blocked.withoutExceptions(blocked.remedies)...)
 		if blocked.WaitingHelps || blocked.lastsOnlyUnchecked() {
 			conclusion = notOnlyWaiting
 		}
