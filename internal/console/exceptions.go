@@ -3,8 +3,10 @@ package console
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,18 +20,14 @@ func (p *page) passesWithExceptions(resp verdictResponse) bool {
 
 // showExceptions adds to the answer what the user accepts, if [page.passesWithExceptions] is true of resp. A response says
 // nothing about the state of what it has ignored, so showExceptions repeats the check without the exceptions.
-func (p *page) showExceptions[Req request, Resp verdictResponse](a *answer, method rpc[Req, Resp], req Req, resp Resp) {
+func (p *page) showExceptions[Req request, Resp verdictResponse](ctx context.Context, a *answer, method rpc[Req, Resp], req Req, resp Resp) {
 	// The summary has a sentence about the ignored things among its effects, if that sentence is too long for a headline.
 	ignored := resp.GetIgnored().GetSummary()
 	if ignored != "" {
 		a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return strings.HasSuffix(effect, ignored+".") })
 	}
 
-	// With less time than the first check, healthy brokers could seem not to respond. The call bypasses [page.call],
-	// because its warnings and suggestions belong to a question that the user didn't ask.
-	ctx, cancel := context.WithTimeout(p.r.Context(), p.timeout+doubleCheckTime)
-	defer cancel()
-	full, err := method(ctx, withoutExceptions(req))
+	full, err := p.checkWithoutExceptions(ctx, method, req)
 	passes := err == nil && len(full.GetReasons()) == 0
 	if passes && len(full.GetNotChecked()) <= len(resp.GetNotChecked()) {
 		if ignored != "" {
@@ -48,6 +46,26 @@ func (p *page) showExceptions[Req request, Resp verdictResponse](a *answer, meth
 	a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return slices.Contains(a.Accepted, effect) })
 }
 
+// latestSecondCheck is how far into its time a page may begin a second check. It leaves that check a whole timeout before
+// the server's own deadlines end the response.
+const latestSecondCheck = 15 * time.Second
+
+var errTooLateToCheck = errors.New("too late for a second check")
+
+// checkWithoutExceptions gives the check a timeout of its own, because with only the rest of the page's time, healthy
+// brokers could seem not to respond. It bypasses [page.call], because the warnings and suggestions of the response belong to
+// a question that the user didn't ask.
+func (p *page) checkWithoutExceptions[Req request, Resp any](ctx context.Context, method rpc[Req, Resp], req Req) (resp Resp, err error) {
+	deadline, _ := ctx.Deadline()
+	if used := p.timeout - time.Until(deadline); used > latestSecondCheck {
+		return resp, errTooLateToCheck
+	}
+
+	ctx, cancel := context.WithTimeout(p.r.Context(), p.timeout+doubleCheckTime)
+	defer cancel()
+	return method(ctx, withoutExceptions(req))
+}
+
 // harmOf returns sentences that say why a check without exceptions did not pass.
 func harmOf(full verdictResponse, err error) []string {
 	const cannotTell = "coordsvc cannot tell what the exceptions put at risk"
@@ -55,6 +73,8 @@ func harmOf(full verdictResponse, err error) []string {
 	effects := full.GetSummary().GetEffects()
 
 	switch {
+	case errors.Is(err, errTooLateToCheck):
+		return []string{cannotTell + ", because Kafka responds too slowly for a second check."}
 	case err != nil:
 		return []string{cannotTell + ", because the check fails without them."}
 	case cause == "":

@@ -108,9 +108,10 @@ func TestExceptionForTopicsThatCannotBeReadIsNotGreen(t *testing.T) {
 	})
 }
 
-// secondCheckAPI passes every OkToStop after 20 seconds, and records how much time each call was given.
+// secondCheckAPI passes every OkToStop after a delay, and records how much time each call was given.
 type secondCheckAPI struct {
 	scriptedAPI
+	delay time.Duration
 	given []time.Duration
 }
 
@@ -122,19 +123,30 @@ func (*secondCheckAPI) ReadQuery(_ string, req proto.Message) error {
 func (api *secondCheckAPI) OkToStop(ctx context.Context, _ *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	deadline, _ := ctx.Deadline()
 	api.given = append(api.given, time.Until(deadline))
-	time.Sleep(20 * time.Second)
+	time.Sleep(api.delay)
 	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE, NodeIds: []int32{1}}, nil
 }
 
 // With only the rest of the page's time, the brokers of a slow cluster would seem not to respond.
-func TestCheckWithoutExceptionsGetsAsMuchTimeAsTheFirst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		api := &secondCheckAPI{scriptedAPI: scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}}
-		cfg := console.Config{DefaultTimeout: 30 * time.Second, MaxTimeout: 30 * time.Second, Logger: slog.Default()}
-		record(console.New(api, cfg), "/console/ok-to-stop?nodeIds=1&ignoreQuorum=true")
+func TestCheckWithoutExceptionsGetsAWholeTimeoutOrDoesNotRun(t *testing.T) {
+	const whole = 31 * time.Second
+	for _, test := range []struct {
+		delay time.Duration
+		given []time.Duration
+		tone  string
+	}{
+		{14 * time.Second, []time.Duration{whole, whole}, "good"},
+		{16 * time.Second, []time.Duration{whole}, "warn"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			api := &secondCheckAPI{scriptedAPI: scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, delay: test.delay}
+			cfg := console.Config{DefaultTimeout: 30 * time.Second, MaxTimeout: 30 * time.Second, Logger: slog.Default()}
+			_, tone := record(console.New(api, cfg), "/console/ok-to-stop?nodeIds=1&ignoreQuorum=true").headline()
 
-		assert.Equal(t, []time.Duration{31 * time.Second, 31 * time.Second}, api.given)
-	})
+			assert.Equal(t, test.given, api.given)
+			assert.Equal(t, test.tone, tone)
+		})
+	}
 }
 
 func TestSafeStaysGreenIfTheUserAcceptsNothing(t *testing.T) {
