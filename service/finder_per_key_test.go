@@ -172,7 +172,9 @@ func TestOneDistantOldBrokerDoesNotDelayTheCallsForTheOthers(t *testing.T) {
 		moveAway(r.stubs[2], distant, usualPerRequest)
 
 		took := r.timeCalls(callerLoad{callers: 16, keys: 1, maxPause: 2 * time.Millisecond, warmUp: 2 * time.Second, lasts: time.Second})
-		tookAtNearBrokers := slices.DeleteFunc(took, func(d time.Duration) bool { return d >= distant/3 })
+		calls := len(took)
+		tookAtNearBrokers := slices.DeleteFunc(took, func(d time.Duration) bool { return d >= distant })
+		require.Greater(t, len(tookAtNearBrokers), calls*9/10)
 		slices.Sort(tookAtNearBrokers)
 		require.Less(t, tookAtNearBrokers[len(tookAtNearBrokers)*99/100], 3*near)
 	})
