@@ -73,6 +73,10 @@ func TestBrokersPageSaysThatItCouldNotReadTheActiveControllerInTime(t *testing.T
 	simulateSlowness(t, democluster.Layout{Brokers: 3}, slowQuorum, func(t *testing.T, c client) {
 		c.get("brokers").requireText(t, http.StatusOK, "All 3 brokers are up", "coordsvc could not check which node is the active controller.",
 			"Could not check: which node is the active controller")
+
+		stopAll := c.get("ok-to-stop?nodeIds=1,2,3")
+		stopAll.requireText(t, http.StatusOK, "No broker would remain")
+		require.NotContains(t, stopAll.text(), "active controller", "this page doesn't show it")
 	})
 
 	simulateCluster(t, democluster.Scene("hidden-quorum"), func(t *testing.T, c client) {
