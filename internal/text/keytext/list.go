@@ -77,6 +77,8 @@ const (
 	// listStart matches what may precede the first quoted name of a list, as in `groups: ` or `groups = [`.
 	listStart = `[^#` + separators + quotes + `]*(?:[(\[{]|:` + space + `)` + space + `*`
 	inQuotes  = `[` + doubleQuotes + `]([^` + doubleQuotes + `]*)[` + doubleQuotes + `]|[` + singleQuotes + `]([^` + singleQuotes + `]*)[` + singleQuotes + `]`
+	// afterQuote matches what may follow the quote that closes a name.
+	afterQuote = space + `|[` + separators + `)\]}:.]|$`
 )
 
 var (
@@ -87,14 +89,16 @@ var (
 	// label matches "groups:" and "groups =", or any text that ends by opening a list.
 	label = regexp.MustCompile(`^.*(?::|` + space + `=)(?:` + space + `|$)|^.*[(\[{]$`)
 	// attachedLabel matches a text and a bracket that encloses the rest of the line, as in groups=[a, b] or Set(a b).
+	// Only separators and a comment may follow the bracket.
 	attachedLabel = regexp.MustCompile(`^([^#` + brackets + separators + quotes + `]*[^\s\pZ#` + brackets + `])` +
-		`[(\[{]((?:[^` + brackets + `]|[(\[{][^` + brackets + `]*[)\]}])*)[)\]}]?` + space + `*$`)
+		`[(\[{]((?:[^` + brackets + `]|[(\[{][^` + brackets + `]*[)\]}])*)[)\]}]?([\s\pZ` + separators + `]*)(?:#` + space + `.*)?$`)
 	// A name without quotes ends at a separator. In a line that has none and no bullet, it ends at the next quoted name.
 	separator     = regexp.MustCompile(`[` + separators + `]`)
 	nextQuotation = regexp.MustCompile(space + `(?:` + inQuotes + `)`)
+	quotation     = regexp.MustCompile(`\B(?:` + inQuotes + `)(` + afterQuote + `)`)
 	comment       = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
 	// quotedName matches a name in quotes at the start of a text. Its last group is what follows, which is a colon after a label.
-	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + space + `|[` + separators + `)\]}:.]|$)`)
+	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + afterQuote + `)`)
 	// wholeList matches a list that has no separator. Braces and parentheses must hold several words, or none, because {tenant}
 	// is an ordinary name.
 	wholeList = regexp.MustCompile(`^\[((?:[^\[\]]|\[[^\[\]]*\])*)\]$|^[({]([^(){}]*` + space + `.*)?[)}]$`)
@@ -108,7 +112,7 @@ func readPlainLine(line string) ListLine {
 		line = withoutAttachedLabel(line)
 	}
 	end := separator
-	if !hasBullet && !separator.MatchString(line) {
+	if !hasBullet && !hasSeparator(line) {
 		end = nextQuotation
 	}
 
@@ -173,13 +177,29 @@ func cutBefore(end *regexp.Regexp, text string) (piece, rest string) {
 	return text[:at[0]], text[at[0]:]
 }
 
-// withoutAttachedLabel removes the text before a bracket that holds several words. So orders[1] stays whole.
+// hasSeparator reports whether a line has a separator outside its quotes and its comment.
+func hasSeparator(line string) bool {
+	unquoted := quotation.ReplaceAllString(line, "$3")
+	beforeComment, _ := cutBefore(comment, unquoted)
+	return separator.MatchString(beforeComment)
+}
+
+// withoutAttachedLabel removes the text before a bracket that holds several names. So orders[1] stays whole.
 func withoutAttachedLabel(line string) string {
 	match := attachedLabel.FindStringSubmatch(line)
-	if match == nil || !strings.ContainsFunc(match[2], isSeparatorOrSpace) {
+	if match == nil {
 		return line
 	}
-	return line[len(match[1]):]
+	text, inside, after := match[1], match[2], match[3]
+
+	endsName := isSeparatorOrSpace
+	if separator.MatchString(after) {
+		endsName = isSeparator
+	}
+	if !strings.ContainsFunc(inside, endsName) {
+		return line
+	}
+	return line[len(text):]
 }
 
 // withoutBullet removes the separators, the whitespace and the bullet from the start of a text.

@@ -15,7 +15,10 @@ func namesIn(text string) (names []string) {
 }
 
 func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
-	for _, list := range []string{"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "GROUPS=(a b[1])", "a b[1] # old, unused"} {
+	for _, list := range []string{
+		"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "a b[1] # old, unused",
+		"GROUPS=(a b[1])", "GROUPS=(a b[1]) # old",
+	} {
 		assert.Equal(t, []string{"a", "b[1]"}, namesIn(list), list)
 	}
 	assert.Equal(t, []string{"o'brien", "o'neill"}, namesIn("o'brien o'neill"))
@@ -25,6 +28,7 @@ func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
 		"orders team, b", "orders team;b;", "orders team\tb", "orders team | b", "orders team、b",
 		"[orders team, b]", "{orders team, b}", "[orders team,\nb]", `"orders team" b`, "\"orders team\nb\"", "“orders team”\n‘b’",
 		"● orders team\n○ b", "· orders team\n> b", "groups=[orders team, b]", "groups = [orders team, b]", "Set(orders team, b)",
+		"groups=[orders team, b];", "groups=[orders team, b], ", "groups=[orders team, b] # (old)",
 		"my groups:\n- orders team # the \"old\" one\n- b", "my groups: orders team, b",
 	} {
 		assert.Equal(t, []string{"orders team", "b"}, namesIn(list), list)
@@ -38,6 +42,11 @@ func TestQuotesKeepANameTogether(t *testing.T) {
 		`["it's", 'a # b', 'x: y']`:      {"it's", "a # b", "x: y"},
 		`“o’brien and co” o'neill`:       {"o’brien and co", "o'neill"},
 		`orders "my group" billing`:      {"orders", "my group", "billing"},
+		`orders "eu, us" billing`:        {"orders", "eu, us", "billing"},
+		`"a, b" "c, d" e "f" g`:          {"a, b", "c, d", "e", "f", "g"},
+		`a "my group" b # old, unused`:   {"a", "my group", "b"},
+		`class of '99, class of '98`:     {"class of '99", "class of '98"},
+		`o'brien, the admins' one`:       {"o'brien", "the admins' one"},
 		`"a", "b".`:                      {"a", "b"},
 		`'o'brien'`:                      {"o'brien"},
 		`groups = ['a b']`:               {"a b"},
@@ -54,6 +63,7 @@ func TestQuotesKeepANameTogether(t *testing.T) {
 func TestNameKeepsWhatIsInsideItWhereverItStandsInAList(t *testing.T) {
 	for _, name := range []string{"orders(eu west)", "${A:-a b}", `the "big" one`, `orders team "x"`, "class of '99"} {
 		assert.Equal(t, []string{name, "b"}, namesIn(name+", b"))
+		assert.Equal(t, []string{name, "b"}, namesIn(name+",\nb"))
 		assert.Equal(t, []string{"b", name}, namesIn("b, "+name))
 		assert.Equal(t, []string{name}, namesIn("- "+name))
 	}
