@@ -265,9 +265,12 @@ func (r *Report) stepsForTooMany() []suggest.Advice {
 		return []suggest.Advice{suggest.Say("Stop them one at a time, and run this check before each stop.")}
 	}
 
-	name := english.Capitalized(english.Nodes(blocked.Nodes, blocked.Controllers))
+	name := english.Nodes(blocked.Nodes, blocked.Controllers)
 	steps := blocked.withoutExceptions(blocked.Summary().steps)
-	return slices.Insert(steps, 0, suggest.Say(name, " alone doesn't pass this check either."))
+	if steps == nil {
+		steps = append(steps, suggest.Say("Check ", name, " on its own to find out what else prevents its stop."))
+	}
+	return slices.Insert(steps, 0, suggest.Say(english.Capitalized(name), " alone doesn't pass this check either."))
 }
 
 // withoutExceptions turns steps from the report about a single node into steps for the check of all nodes. It offers no
@@ -280,9 +283,6 @@ func (r *Report) withoutExceptions(steps []suggest.Advice) []suggest.Advice {
 		if reason.choice.exception != nil { // its remedy was part of a step that offers the exception
 			kept = append(kept, suggest.Say(reason.choice.remedy, "."))
 		}
-	}
-	if kept == nil {
-		kept = append(kept, suggest.Say("Check ", english.Nodes(r.Nodes, r.Controllers), " on its own to find out what else prevents its stop."))
 	}
 	return kept
 }
