@@ -20,14 +20,14 @@ func (p *page) passesWithExceptions(resp verdictResponse) bool {
 
 // showExceptions adds to the answer what the user accepts, if [page.passesWithExceptions] is true of resp. A response says
 // nothing about the state of what it has ignored, so showExceptions repeats the check without the exceptions.
-func (p *page) showExceptions[Req request, Resp verdictResponse](ctx context.Context, a *answer, method rpc[Req, Resp], req Req, resp Resp) {
+func (p *page) showExceptions[Req request, Resp verdictResponse](a *answer, method rpc[Req, Resp], req Req, resp Resp) {
 	// The summary has a sentence about the ignored things among its effects, if that sentence is too long for a headline.
 	ignored := resp.GetIgnored().GetSummary()
 	if ignored != "" {
 		a.Effects = slices.DeleteFunc(slices.Clone(a.Effects), func(effect string) bool { return strings.HasSuffix(effect, ignored+".") })
 	}
 
-	full, err := p.checkWithoutExceptions(ctx, method, req)
+	full, err := p.checkWithoutExceptions(method, req)
 	passes := err == nil && len(full.GetReasons()) == 0
 	if passes && len(full.GetNotChecked()) <= len(resp.GetNotChecked()) {
 		if ignored != "" {
@@ -55,9 +55,8 @@ var errTooLateToCheck = errors.New("too late for a second check")
 // checkWithoutExceptions gives the check a timeout of its own, because with only the rest of the page's time, healthy
 // brokers could seem not to respond. It bypasses [page.call], because the warnings and suggestions of the response belong to
 // a question that the user didn't ask.
-func (p *page) checkWithoutExceptions[Req request, Resp any](ctx context.Context, method rpc[Req, Resp], req Req) (resp Resp, err error) {
-	deadline, _ := ctx.Deadline()
-	if used := p.timeout - time.Until(deadline); used > latestSecondCheck {
+func (p *page) checkWithoutExceptions[Req request, Resp any](method rpc[Req, Resp], req Req) (resp Resp, err error) {
+	if time.Since(p.began) > latestSecondCheck {
 		return resp, errTooLateToCheck
 	}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -147,6 +148,28 @@ func TestCheckWithoutExceptionsGetsAWholeTimeoutOrDoesNotRun(t *testing.T) {
 			assert.Equal(t, test.tone, tone)
 		})
 	}
+}
+
+// justBackAPI is a cluster that passes every check, although the service's last request to it has failed.
+type justBackAPI struct{ secondCheckAPI }
+
+func (*justBackAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+	cluster := &coordsvcv1.Cluster{LastError: &coordsvcv1.BrokerError{}}
+	return &coordsvcv1.ListClustersResponse{Clusters: []*coordsvcv1.Cluster{cluster}}, nil
+}
+
+// The first check of an unreachable cluster gets a short timeout, which must not count as time that has passed.
+func TestCheckWithoutExceptionsRunsOnAClusterThatHasJustComeBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := new(justBackAPI)
+		api.json = `{"brokers":[{"nodeId":1}]}`
+		cfg := console.Config{DefaultTimeout: 30 * time.Second, MaxTimeout: 30 * time.Second, Logger: slog.Default()}
+		_, tone := record(console.New(api, cfg), "/console/ok-to-stop?nodeIds=1&ignoreQuorum=true").headline()
+
+		require.Len(t, api.given, 2)
+		assert.Less(t, api.given[0], 2*time.Second)
+		assert.Equal(t, "good", tone)
+	})
 }
 
 func TestSafeStaysGreenIfTheUserAcceptsNothing(t *testing.T) {

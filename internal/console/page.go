@@ -39,6 +39,7 @@ type page struct {
 	keys     []string // the keys in the question, if the screen takes any
 	unused   []string // the options that this page only passes on
 	timeout  time.Duration
+	began    time.Time // when the request arrived
 	clusters []*coordsvcv1.Cluster
 	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls, except on the start page
 	remarks  remarks
@@ -51,7 +52,7 @@ type page struct {
 }
 
 func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
-	p := &page{Config: h.cfg, api: h.api, w: w, Base: "console/", timeout: h.cfg.DefaultTimeout}
+	p := &page{Config: h.cfg, api: h.api, w: w, Base: "console/", timeout: h.cfg.DefaultTimeout, began: time.Now()}
 	p.r = r.WithContext(h.api.WithAuthorization(r.Context(), authorization(r)))
 	if depth := strings.Count(r.URL.EscapedPath(), "/"); depth > 1 {
 		p.Base = strings.Repeat("../", depth-2)
