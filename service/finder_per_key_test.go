@@ -175,6 +175,7 @@ func TestOneDistantOldBrokerDoesNotDelayTheCallsForTheOthers(t *testing.T) {
 		calls := len(took)
 		tookAtNearBrokers := slices.DeleteFunc(took, func(d time.Duration) bool { return d >= distant })
 		require.Greater(t, len(tookAtNearBrokers), calls*9/10)
+		require.LessOrEqual(t, calls-len(tookAtNearBrokers), 20, "more than six of the callers were waiting for the distant broker")
 		slices.Sort(tookAtNearBrokers)
 		require.Less(t, tookAtNearBrokers[len(tookAtNearBrokers)*99/100], 3*near)
 	})
