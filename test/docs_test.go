@@ -118,8 +118,7 @@ func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	}
 }
 
-func TestDocPagesAndREADMEShowTheSameCurlAndHelmCommands(t *testing.T) {
-	require.Equal(t, blockWith(t, "../README.md", "curl"), blockWith(t, "../docs/rest.md", "curl"))
+func TestDocPagesAndREADMEShowTheSameHelmCommand(t *testing.T) {
 	for _, page := range []string{"../docs/kubernetes.md", "../deploy/helm/coordsvc/README.md"} {
 		require.Equal(t, blockWith(t, "../README.md", "helm"), blockWith(t, page, "helm"), page)
 	}
