@@ -81,12 +81,10 @@ func (n *Network) DialContext(ctx context.Context, _, addr string) (net.Conn, er
 	}
 	client, server := newConnPair(local, l.addr)
 	select {
-	case <-l.closed:
-		return nil, refused
-	default:
-	}
-	select {
 	case l.backlog <- server:
+		if l.isClosed() { // Close may have emptied the backlog before this connection got there
+			l.resetBacklog()
+		}
 		return client, nil
 	case <-l.closed:
 		return nil, refused
@@ -145,10 +143,8 @@ type memListener struct {
 func (l *memListener) Addr() net.Addr { return l.addr }
 
 func (l *memListener) Accept() (net.Conn, error) {
-	select {
-	case <-l.closed:
+	if l.isClosed() {
 		return nil, opError("accept", l.addr.String(), net.ErrClosed)
-	default:
 	}
 	select {
 	case c := <-l.backlog:
@@ -165,16 +161,29 @@ func (l *memListener) Close() error {
 		delete(l.network.listeners, l.addr.String())
 		l.network.mu.Unlock()
 		close(l.closed)
-		for {
-			select {
-			case c := <-l.backlog:
-				c.Reset()
-			default:
-				return
-			}
-		}
+		l.resetBacklog()
 	})
 	return nil
+}
+
+func (l *memListener) isClosed() bool {
+	select {
+	case <-l.closed:
+		return true
+	default:
+		return false
+	}
+}
+
+func (l *memListener) resetBacklog() {
+	for {
+		select {
+		case c := <-l.backlog:
+			c.Reset()
+		default:
+			return
+		}
+	}
 }
 
 // memConn is one end of a connection: it reads from one stream and writes to

@@ -154,3 +154,35 @@ func TestInMemoryConnDeliversAWriteLargerThanItsBuffer(t *testing.T) {
 	require.NoError(t, <-sent)
 	require.EqualValues(t, 3*socketBuffer, got)
 }
+
+// A connection that nobody accepts or resets would make a stopped broker look like a hung one.
+func TestDialIsRefusedOrResetIfTheListenerClosesAtTheSameTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for range 50 {
+			network := NewNetwork()
+			listener, err := network.Listen("tcp", "broker:9092")
+			require.NoError(t, err)
+
+			// Dial the listener while it closes. Each turn has about an even chance of leaving a connection in the backlog.
+			conn, err := network.DialContext(closingContext{t.Context(), listener}, "tcp", "broker:9092")
+			if err != nil {
+				require.ErrorIs(t, err, syscall.ECONNREFUSED)
+				continue
+			}
+			require.NoError(t, conn.SetDeadline(time.Now().Add(time.Second)))
+			_, err = conn.Read(make([]byte, 1))
+			require.ErrorIs(t, err, syscall.ECONNRESET)
+		}
+	})
+}
+
+// A closingContext closes a listener when a dial begins to wait for a place in its backlog.
+type closingContext struct {
+	context.Context
+	listener net.Listener
+}
+
+func (c closingContext) Done() <-chan struct{} {
+	c.listener.Close()
+	return c.Context.Done()
+}
