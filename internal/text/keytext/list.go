@@ -91,12 +91,13 @@ var (
 	// attachedLabel matches a text and a bracket that encloses the rest of the line, as in groups=[a, b] or Set(a b).
 	// Only separators and a comment may follow the bracket.
 	attachedLabel = regexp.MustCompile(`^([^#` + brackets + separators + quotes + `]*[^\s\pZ#` + brackets + `])` +
-		`[(\[{]((?:[^` + brackets + `]|[(\[{][^` + brackets + `]*[)\]}])*)[)\]}]?([\s\pZ` + separators + `]*)(?:#` + space + `.*)?$`)
+		`[(\[{]((?:[^` + brackets + `]|[(\[{][^` + brackets + `]*[)\]}])*)[)\]}]?([\s\pZ` + separators + `]*(?:#` + space + `.*)?)$`)
 	// A name without quotes ends at a separator. In a line that has none and no bullet, it ends at the next quoted name.
 	separator     = regexp.MustCompile(`[` + separators + `]`)
 	nextQuotation = regexp.MustCompile(space + `(?:` + inQuotes + `)`)
-	quotation     = regexp.MustCompile(`\B(?:` + inQuotes + `)(` + afterQuote + `)`)
 	comment       = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
+	// quotation matches a text in quotes. It also matches a quote after a letter, so that an apostrophe opens no quotation.
+	quotation = regexp.MustCompile(`[\pL\pM\pN_][` + quotes + `]|(?:` + inQuotes + `)(` + afterQuote + `)`)
 	// quotedName matches a name in quotes at the start of a text. Its last group is what follows, which is a colon after a label.
 	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + afterQuote + `)`)
 	// wholeList matches a list that has no separator. Braces and parentheses must hold several words, or none, because {tenant}
@@ -193,7 +194,7 @@ func withoutAttachedLabel(line string) string {
 	text, inside, after := match[1], match[2], match[3]
 
 	endsName := isSeparatorOrSpace
-	if separator.MatchString(after) {
+	if hasSeparator(after) {
 		endsName = isSeparator
 	}
 	if !strings.ContainsFunc(inside, endsName) {

@@ -17,7 +17,7 @@ func namesIn(text string) (names []string) {
 func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
 	for _, list := range []string{
 		"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "a b[1] # old, unused",
-		"GROUPS=(a b[1])", "GROUPS=(a b[1]) # old",
+		"GROUPS=(a b[1])", "GROUPS=(a b[1]) # old", "GROUPS=(a b[1])\t# old",
 	} {
 		assert.Equal(t, []string{"a", "b[1]"}, namesIn(list), list)
 	}
@@ -47,6 +47,7 @@ func TestQuotesKeepANameTogether(t *testing.T) {
 		`a "my group" b # old, unused`:   {"a", "my group", "b"},
 		`class of '99, class of '98`:     {"class of '99", "class of '98"},
 		`o'brien, the admins' one`:       {"o'brien", "the admins' one"},
+		`zoë's team, the admins' one`:    {"zoë's team", "the admins' one"},
 		`"a", "b".`:                      {"a", "b"},
 		`'o'brien'`:                      {"o'brien"},
 		`groups = ['a b']`:               {"a b"},
