@@ -13,9 +13,10 @@ import (
 // Proxy forwards requests to a real broker and counts them. It doesn't rewrite advertised addresses, so turn off broker
 // discovery or the client will bypass the proxy.
 type Proxy struct {
-	target   string
-	listener net.Listener
-	work     sync.WaitGroup
+	target     string
+	listener   net.Listener
+	accepting  sync.WaitGroup
+	forwarding sync.WaitGroup
 
 	mu       sync.Mutex
 	open     map[net.Conn]struct{}
@@ -30,7 +31,7 @@ func NewProxy(t testing.TB, target string) *Proxy {
 		t.Fatalf("proxy for %s: %v", target, err)
 	}
 	p := &Proxy{target: target, listener: listener, open: map[net.Conn]struct{}{}, requests: map[kafkawire.APIKey]int{}}
-	p.work.Go(p.accept)
+	p.accepting.Go(p.accept)
 	t.Cleanup(p.stop)
 	return p
 }
@@ -66,8 +67,8 @@ func (p *Proxy) accept() {
 		p.mu.Lock()
 		p.open[client], p.open[broker] = struct{}{}, struct{}{}
 		p.mu.Unlock()
-		p.work.Go(func() { p.forward(broker, client, p.count); p.close(client, broker) })
-		p.work.Go(func() { p.forward(client, broker, nil); p.close(client, broker) })
+		p.forwarding.Go(func() { p.forward(broker, client, p.count); p.close(client, broker) })
+		p.forwarding.Go(func() { p.forward(client, broker, nil); p.close(client, broker) })
 	}
 }
 
@@ -113,8 +114,9 @@ func (p *Proxy) close(conns ...net.Conn) {
 
 func (p *Proxy) stop() {
 	p.listener.Close()
+	p.accepting.Wait() // or Cut could miss a connection that is just being set up
 	p.Cut()
-	p.work.Wait()
+	p.forwarding.Wait()
 }
 
 // Cut closes all connections. The proxy still accepts new ones.
