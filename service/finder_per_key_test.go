@@ -171,11 +171,14 @@ func TestOneDistantOldBrokerDoesNotDelayTheCallsForTheOthers(t *testing.T) {
 		moveAway(r.stubs[1], near, usualPerRequest)
 		moveAway(r.stubs[2], distant, usualPerRequest)
 
-		took := r.timeCalls(callerLoad{callers: 16, keys: 1, maxPause: 2 * time.Millisecond, warmUp: 2 * time.Second, lasts: time.Second})
+		load := callerLoad{callers: 16, keys: 1, maxPause: 2 * time.Millisecond, warmUp: 2 * time.Second, lasts: 10 * distant}
+		took := r.timeCalls(load)
 		calls := len(took)
 		tookAtNearBrokers := slices.DeleteFunc(took, func(d time.Duration) bool { return d >= distant })
 		require.Greater(t, len(tookAtNearBrokers), calls*9/10)
-		require.LessOrEqual(t, calls-len(tookAtNearBrokers), 20, "more than six of the callers were waiting for the distant broker")
+		distantCalls := calls - len(tookAtNearBrokers)
+		waitingCallers := float64(distantCalls) * distant.Seconds() / load.lasts.Seconds()
+		require.LessOrEqual(t, waitingCallers, 6.0, "on average, too many callers were waiting for the distant broker")
 		slices.Sort(tookAtNearBrokers)
 		require.Less(t, tookAtNearBrokers[len(tookAtNearBrokers)*99/100], 3*near)
 	})
