@@ -95,8 +95,8 @@ var (
 	// A name without quotes ends at a separator. In a line that has none and no bullet, it ends at the next quoted name.
 	separator     = regexp.MustCompile(`[` + separators + `]`)
 	nextQuotation = regexp.MustCompile(space + `(?:` + inQuotes + `)`)
-	comment       = regexp.MustCompile(`(?:^|` + space + `)#(?:` + space + `|$)`)
-	// quotation matches a text in quotes. It also matches a quote after a letter, so that an apostrophe opens no quotation.
+	comment       = regexp.MustCompile(`(?:^|` + space + `+)#(?:` + space + `|$)`)
+	// quotation matches a text in quotes. It also consumes a quote after a letter, so that an apostrophe opens no quotation.
 	quotation = regexp.MustCompile(`[\pL\pM\pN_][` + quotes + `]|(?:` + inQuotes + `)(` + afterQuote + `)`)
 	// quotedName matches a name in quotes at the start of a text. Its last group is what follows, which is a colon after a label.
 	quotedName = regexp.MustCompile(`^(?:` + listStart + `)?(?:` + inQuotes + `)(` + afterQuote + `)`)

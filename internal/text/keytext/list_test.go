@@ -17,7 +17,7 @@ func namesIn(text string) (names []string) {
 func TestSpacesSeparateNamesOnlyIfNothingElseDoes(t *testing.T) {
 	for _, list := range []string{
 		"a b[1]", "a\u00a0b[1]", "  a   b[1] ", "[a b[1]]", "(a b[1])", "groups: a b[1]", "a b[1] # old, unused",
-		"GROUPS=(a b[1])", "GROUPS=(a b[1]) # old", "GROUPS=(a b[1])\t# old",
+		"GROUPS=(a b[1])", "GROUPS=(a b[1]) # old", "GROUPS=(a b[1])\t# old", "GROUPS=(a b[1])\t\t # old", "a b[1]\t\t# old",
 	} {
 		assert.Equal(t, []string{"a", "b[1]"}, namesIn(list), list)
 	}
