@@ -40,13 +40,14 @@ func (b *tab) requireInView(selector string) {
 
 func TestEveryControlKeepsWhatTheUserHasTyped(t *testing.T) {
 	b := signedIn(t, "/console")
-	for _, c := range []struct{ path, field, text string }{
+	screens := []struct{ path, field, text string }{
 		{"lookup?cluster=prod-us&ignoreQuorum=true", "ignoreTopics", "scratch-*"},
 		{"lookup?cluster=staging&keys=orders", "keys", "payments"},
 		{"explain?cluster=staging&key=orders", "key", "payments"},
 		{"ok-to-stop?cluster=prod-us&nodeIds=13&ignoreQuorum=true", "ignoreTopics", "scratch-*"},
 		{"keys?cluster=prod-eu&page=3", "contains", "e"},
-	} {
+	}
+	for _, c := range sample(screens, 2) {
 		path := "/console/" + c.path + "&timeout=20s"
 		b.open(path)
 		b.await(complete)
@@ -101,7 +102,7 @@ func TestCheckAgainRepeatsTheQuestionOnEveryScreen(t *testing.T) {
 
 func TestMistakeIsShownAtItsField(t *testing.T) {
 	b := signedIn(t, "/console")
-	for i, c := range []struct{ path, field, text, message string }{
+	mistakes := []struct{ path, field, text, message string }{
 		{"keys?", "partitions", "abc", `"abc" is not a valid number. Enter whole numbers, separated by commas.`},
 		{"keys?", "partitions", "50", "__consumer_offsets has no partition 50; it has partitions 0 to 49."},
 		{"keys?", "states", "abc", `"abc" is not a state of groups; use Assigning,`},
@@ -112,7 +113,8 @@ func TestMistakeIsShownAtItsField(t *testing.T) {
 		{"ok-to-stop?ignoreQuorum=true&", "hosts", "99", "99"},
 		{"ok-to-stop?nodeIds=1&ignoreQuorum=true&", "hosts", "99", "no broker 99"},
 		{"ok-to-stop?nodeIds=1&ignoreQuorum=true&", "ignoreTopics", "a/b", "a/b"},
-	} {
+	}
+	for i, c := range sample(mistakes, 3) {
 		for _, width := range []int64{390, 1280} {
 			b.do(chromedp.EmulateViewport(width, 800))
 			b.open("/console/" + c.path + "cluster=staging")
@@ -140,7 +142,8 @@ func TestMistakeIsInViewOnAPhoneWithoutJavaScript(t *testing.T) {
 func TestSecondClickOnAColumnReversesTheOrder(t *testing.T) {
 	b := signedIn(t, "/console/brokers?cluster=prod-us")
 	b.await(complete)
-	for _, column := range []string{"groups", "broker", "rack", "state", "release", "transactions", "verdict"} {
+	columns := []string{"groups", "broker", "rack", "state", "release", "transactions", "verdict"}
+	for _, column := range sample(columns, 3) {
 		sortBy := func() (direction string, brokers []string) {
 			b.load(click(".by-" + column + " a"))
 			b.await(complete)

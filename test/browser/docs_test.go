@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestDocsPageAcceptsATokenWithOrWithoutItsScheme(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := newTabAt(t, consoletest.StartWithNames(t))
 	// Swagger UI moves and replaces its elements while it renders, so use each one in a single step.
 	element := func(selector, expression string) string {

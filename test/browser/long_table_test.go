@@ -6,11 +6,14 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const tableShown = `document.querySelector("table")?.checkVisibility()`
 
 func TestBrowserPaintsThePageBeforeItShowsALongTable(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := signedIn(t, "/console")
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,
@@ -25,6 +28,7 @@ func TestBrowserPaintsThePageBeforeItShowsALongTable(t *testing.T) {
 }
 
 func TestLongTableScrollsToTheRightPlaceAfterAReloadOrAnAnchorLink(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := signedIn(t, "/console/"+views["keys-30"])
 	b.await(tableShown)
 	eval[bool](b, "scrollTo(0, 1000); old = true")
@@ -36,6 +40,7 @@ func TestLongTableScrollsToTheRightPlaceAfterAReloadOrAnAnchorLink(t *testing.T)
 }
 
 func TestConsoleStillShowsALongTableIfItsJavaScriptFailsToLoad(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := signedIn(t, "/console")
 	call(b, network.SetBlockedURLs, network.SetBlockedURLsParams{URLPatterns: []*network.BlockPattern{{URLPattern: b.root + "/console/console.js", Block: true}}})
 	b.open("/console/" + views["keys-30"])

@@ -3,6 +3,7 @@ package browser
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -187,12 +188,21 @@ func TestConsolePassesLayoutChecksWithLongAddressesAndGroupNames(t *testing.T) {
 	})
 }
 
+// sample is like [testenv.Sample], but returns all cases if the user has asked for pictures or for certain views.
+func sample[T any](cases []T, n int) []T {
+	if *pictures != "" || *only != "" {
+		return cases
+	}
+	return testenv.Sample(cases, n)
+}
+
+// lookAtAll checks the pages with [tab.look]. They share one style sheet, so outside the full run, a sample stands for them.
 func (b *tab) lookAtAll(paths map[string]string) {
-	for name, path := range paths {
-		if strings.HasPrefix(name, *only) {
-			b.open("/console/" + path)
-			b.look(name)
-		}
+	isLeftOut := func(name string) bool { return !strings.HasPrefix(name, *only) }
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(paths)), isLeftOut)
+	for _, name := range sample(names, 4) {
+		b.open("/console/" + paths[name])
+		b.look(name)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // onPhone signs in on a phone's screen, to a console with only the given cluster.
@@ -28,6 +29,7 @@ func (b *tab) visibleTexts(selector string) []string {
 }
 
 func TestBrokersCanBeSortedOnAPhone(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := onPhone(t, 390, democluster.Large(150, 10, 3, 2386), "brokers")
 	require.Equal(t, []string{"State", "Broker", "Rack", "Version", "Groups", "Transactional ids", "Safe to stop?"}, b.visibleTexts(".sorts a"))
 
@@ -42,6 +44,7 @@ func TestBrokersCanBeSortedOnAPhone(t *testing.T) {
 }
 
 func TestKeysCanBePagedFromTheTopOfTheListOnAPhone(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := onPhone(t, 390, democluster.Layout{Brokers: 3, Groups: democluster.Names(10_600)}, "keys?page=20")
 	require.Less(t, eval[float64](b, `document.querySelector(".pager").getBoundingClientRect().bottom`), 800.0)
 
@@ -58,6 +61,7 @@ func TestKeysCanBePagedFromTheTopOfTheListOnAPhone(t *testing.T) {
 }
 
 func TestChartLeadsToTheLeadersOfEachKeyTypeOnAPhone(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := onPhone(t, 320, democluster.Scene("staging"), "brokers")
 	b.follow(`nav [href*=partitions]`, "All 150 coordinator partitions are healthy")
 	b.follow(`.choices [href*=TRANSACTION]`, "All 50 coordinator partitions for transactional ids are healthy")
@@ -74,6 +78,7 @@ func TestChartLeadsToTheLeadersOfEachKeyTypeOnAPhone(t *testing.T) {
 }
 
 func TestLongTopicNameWrapsInAnExceptionAndInTheVerdict(t *testing.T) {
+	testenv.RequireFullRun(t)
 	topic := strings.Repeat("com.example.billing_", 12)
 	layout := democluster.Scene("scratch")
 	layout.Topics = slices.Clone(layout.Topics)

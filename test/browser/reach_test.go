@@ -10,9 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestSortingWithTheKeyboardKeepsTheFocusOnTheColumn(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := signedIn(t, "/console")
 	for width, link := range map[int64]string{1280: ".by-groups a", 390: `.sorts [href*="groups"]`} {
 		b.do(chromedp.EmulateViewport(width, 800))
@@ -45,6 +47,7 @@ const hardToTap = `((size) => {
 })(%d)`
 
 func TestLinksOnSingleDigitsAreLargeEnoughToTap(t *testing.T) {
+	testenv.RequireFullRun(t)
 	b := signedIn(t, "/console")
 	for _, path := range []string{
 		"lookup?cluster=staging",
