@@ -129,22 +129,13 @@ func (o *oracle) coordinates(node int32) int {
 	return n
 }
 
-// allowedAge returns staleFor in the full run. Otherwise it is generous, because on a slow machine, Kafka's own brokers
-// can take longer to learn of a new coordinator.
-func allowedAge() time.Duration {
-	if testenv.InFullRun() {
-		return staleFor
-	}
-	return 10 * staleFor
-}
-
-// agrees reports whether the broker was the key's coordinator at some moment during a call, or up to allowedAge before the
+// agrees reports whether the broker was the key's coordinator at some moment during a call, or up to staleFor before the
 // call. The margin is needed because the brokers don't all learn of a change at once.
 func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, s := range o.stays[key] {
-		isRecent := s.until.IsZero() || asked.Before(s.until.Add(allowedAge()))
+		isRecent := s.until.IsZero() || asked.Before(s.until.Add(staleFor))
 		if s.node == node && !s.from.After(answered) && isRecent {
 			return true
 		}
@@ -218,6 +209,7 @@ func (w *callStats) take(o *oracle, caller int, asked time.Time, resp *coordsvcv
 
 // While 32 callers look up keys, the test kills, stops, pauses and restarts brokers, one at a time.
 func TestKafkaLookupsSucceedUnderLoadWhileBrokersFail(t *testing.T) {
+	testenv.RequireFullRun(t)
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Brokers: 3, Partitions: kafkatest.FewPartitions})
 	require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))

@@ -67,6 +67,7 @@ func loopBreaksNothing(t *testing.T, o operator) {
 // loopBreaksWrites runs the restart loop from docs/rolling-restart.md with --ignore-topic '*', and checks that writes then
 // fail. It must run after eachStateHasItsVerdict, because it needs the replication throttle that is set there.
 func loopBreaksWrites(t *testing.T, o operator) {
+	testenv.RequireFullRun(t)
 	w := newWorkload(o, "orders")
 	code, restarted, output := runLoop(t, w, "--ignore-topic '*'")
 	require.Error(t, w.refused.Err(), "no write got NOT_ENOUGH_REPLICAS\n%s", output)
