@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // pressExecute is a script that clicks the Execute button of an API operation, whose form is prefilled with the examples
@@ -58,7 +59,7 @@ func TestDocsPage(t *testing.T) {
 	}
 	const prefix = "/kafka/coordsvc" // an Ingress may add such a path prefix
 	web := http.NewServeMux()
-	web.Handle(prefix+"/", http.StripPrefix(prefix, proxy))
+	web.Handle(prefix+"/", http.StripPrefix(prefix, testenv.BufferRequests(proxy)))
 	web.HandleFunc(prefix+"/docs/press.js", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/javascript")
 		_, _ = io.WriteString(w, pressExecute)

@@ -44,7 +44,7 @@ func (n network) proxyTo(t *testing.T, address string) http.Handler {
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = transport
 	t.Cleanup(transport.CloseIdleConnections)
-	return proxy
+	return testenv.BufferRequests(proxy)
 }
 
 // startService starts a healthy cluster and a service, and returns the service's REST and gRPC addresses as host:port.

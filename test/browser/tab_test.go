@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 type action = chromedp.Action[chromedp.Void]
@@ -44,11 +45,12 @@ func newTab(t testing.TB) *tab { return newTabAt(t, consoletest.Start(t)) }
 func newTabAt(t testing.TB, site *consoletest.Site) *tab {
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
-	proxy := httptest.NewServer(http.StripPrefix("/kafka", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+	forward := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
 		r.Out.Host = r.In.Host
 		r.Out.Header.Set("X-Forwarded-Prefix", "/kafka")
-	}}))
+	}}
+	proxy := httptest.NewServer(http.StripPrefix("/kafka", testenv.BufferRequests(forward)))
 	t.Cleanup(proxy.Close)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
