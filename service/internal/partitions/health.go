@@ -126,9 +126,14 @@ func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
-// NotServedAdvice returns the advice that goes with NotServedProblem. count is the number of partitions.
-func NotServedAdvice(leaders []int32, count int) string {
-	return "Search the server log of " + english.Brokers(leaders) + " for errors about " + english.Form(count, "this partition", "these partitions") +
+// AwaitTakeoverAdvice is the first step after NotServedProblem. Right after Kafka has created an internal topic, for
+// example, every broker rejects requests for a few seconds.
+const AwaitTakeoverAdvice = "Try again in a few seconds, because a healthy broker also rejects requests while it takes over a partition."
+
+// NotServedAdvice returns the step that follows AwaitTakeoverAdvice. names is the phrase for the partitions, such as
+// "these partitions".
+func NotServedAdvice(leaders []int32, names string) string {
+	return "If this persists, search the server log of " + english.Brokers(leaders) + " for errors about " + names +
 		". If you find any, fix the cause and restart the broker."
 }
 

@@ -64,12 +64,15 @@ func notServed(s *Stop) *Reason {
 	}
 	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
 	some := english.Some(names, maxNamed, len(names))
-	advice := suggest.Say(partitions.NotServedAdvice(leaders, len(names)))
+	these := english.Form(len(names), "this partition", "these partitions")
+	advice := suggest.Say(partitions.AwaitTakeoverAdvice, " ", partitions.NotServedAdvice(leaders, these))
 	r := &Reason{
 		Message: partitions.NotServedProblem(leaders, some), Advice: advice, Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
 		effects: []string{"there is no working coordinator for the ids that hash to " + some},
 		action:  advice,
+
+		mayBeBrief: true,
 	}
 	if !s.whole {
 		r.Advice = suggest.Say(advice, " If this is the only reason listed, stopping the broker breaks nothing else.")

@@ -83,6 +83,8 @@ type Reason struct {
 	// verdict Unknown can be either, so the rule that creates it must decide. For all other verdicts, [Reason.complete] sets
 	// isFault to true.
 	isFault bool
+	// mayBeBrief is true if waiting doesn't help, but a healthy cluster can look the same for a few seconds.
+	mayBeBrief bool
 	// covers is an optional function that keeps the output from repeating itself. Given a failed check (an [inspect.Gap]),
 	// it returns true if Reason.action already has advice about that check.
 	covers func(inspect.Gap) bool
@@ -293,6 +295,9 @@ func (r *Report) decide() {
 	}
 	const notOnlyWaiting = "Waiting alone will not be enough."
 	conclusion := "Waiting will not help."
+	if slices.ContainsFunc(lasting, func(reason Reason) bool { return reason.mayBeBrief }) {
+		conclusion = "" // that reason's advice is to try again first
+	}
 	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
 	if r.lastsOnlyUnchecked() || waitsForHost {
 		deciding = slices.Concat(r.reasonsForMessage(), lasting)

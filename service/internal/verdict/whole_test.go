@@ -78,6 +78,23 @@ func TestIsWholeSaysIfACLsKeptItFromCheckingZooKeeper(t *testing.T) {
 	}
 }
 
+func leaderRefuses(c *cluster) {
+	c.Topics[0].Responses = inspect.Responses{0: partitions.Refuses}
+}
+
+// Right after Kafka has created __consumer_offsets, healthy brokers reject requests for a few seconds.
+func TestAdviceForALeaderThatRejectsRequestsIsToTryAgainFirst(t *testing.T) {
+	alone := isWhole(leaderRefuses).Advice.Text
+	require.Regexp(t, `^Try again in a few seconds, .* If this persists, search the server log .* restart the broker\.$`, alone)
+
+	failedDisk := topicWith(1, layout{replicas: "13", isr: "1", offline: "3"})
+	withLastingFault := isWhole(failedDisk, leaderRefuses).Advice.Text
+	require.Regexp(t, `Repair the disk.* Try again in a few seconds, .* restart the broker\.$`, withLastingFault)
+
+	onlyLastingFault := isWhole(failedDisk).Advice.Text
+	require.Regexp(t, `Repair the disk.* Waiting will not help\.$`, onlyLastingFault)
+}
+
 func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 	offline := topic("a", "4", "4", 1)
 	onFailedDisk := topicWith(1, layout{replicas: "3", isr: "3", offline: "3"})
@@ -89,7 +106,6 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 	answersOthers := func(c *cluster) {
 		c.Evidence.Set(3, partitions.Broker{State: partitions.BrokerSilent, Remedy: partitions.TryLonger})
 	}
-	refuses := func(c *cluster) { c.Topics[0].Responses = inspect.Responses{0: partitions.Refuses} }
 	quorumIsDown := func(c *cluster) {
 		c.Quorum = &inspect.Quorum{NotSeen: wasReset, Silent: true}
 		c.Evidence.Frozen = true
@@ -112,7 +128,7 @@ func TestOutageMeansThatAPartitionOrTheQuorumIsKnownToFail(t *testing.T) {
 		"a silent leader":                {isWhole(broker3IsSilent), true},
 		"a dead follower is in the ISR":  {isWhole(noTopic, topic("a", "13", "13", 1), silentFollower), true},
 		"too few in-sync replicas":       {isWhole(topic("a", "123", "1", 2)), true},
-		"a coordinator rejects requests": {isWhole(refuses), true},
+		"a coordinator rejects requests": {isWhole(leaderRefuses), true},
 		"the quorum is down":             {isWhole(quorumIsDown), true},
 		"only the quorum responds":       {isWhole(allAreSilent), true},
 		"a silent leader, quorum unread": {isWhole(broker3IsSilent, quorumIsUnread), true},
