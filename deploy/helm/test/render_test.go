@@ -78,7 +78,7 @@ func helmCommand(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	// Keep Helm from using this machine's kubeconfig, plugins and settings.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "KUBECONFIG=/nonexistent"}
-	cmd.Env = append(cmd.Env, "GOGC=400") // Helm runs faster with fewer garbage collections
+	cmd.Env = append(cmd.Env, "GOGC=off") // Helm exits so soon that collecting garbage only costs time
 	return cmd
 }
 
