@@ -126,15 +126,13 @@ func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
-// AwaitTakeoverAdvice is the first step after NotServedProblem. Right after Kafka has created an internal topic, for
-// example, every broker rejects requests for a few seconds.
-const AwaitTakeoverAdvice = "Try again in a few seconds, because a healthy broker also rejects requests while it takes over a partition."
-
-// NotServedAdvice returns the step that follows AwaitTakeoverAdvice. names is the phrase for the partitions, such as
-// "these partitions".
+// NotServedAdvice returns the advice that goes with NotServedProblem. names is the phrase for the partitions, such as
+// "these partitions". Nothing may be wrong: when Kafka creates an internal topic, for example, its leaders reject
+// requests for a few seconds.
 func NotServedAdvice(leaders []int32, names string) string {
-	return "If this persists, search the server log of " + english.Brokers(leaders) + " for errors about " + names +
-		". If you find any, fix the cause and restart the broker."
+	return "Try again in a few seconds, because a healthy broker also rejects requests while it takes over a partition. " +
+		"If this persists, search the server log of " + english.Brokers(leaders) + " for errors about " + names + ". " +
+		"If you find any, fix the cause and restart the broker."
 }
 
 // ListenerAdvice returns the advice for brokers that don't advertise the listener that coordsvc uses.

@@ -65,7 +65,7 @@ func notServed(s *Stop) *Reason {
 	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
 	some := english.Some(names, maxNamed, len(names))
 	these := english.Form(len(names), "this partition", "these partitions")
-	advice := suggest.Say(partitions.AwaitTakeoverAdvice, " ", partitions.NotServedAdvice(leaders, these))
+	advice := suggest.Say(partitions.NotServedAdvice(leaders, these))
 	r := &Reason{
 		Message: partitions.NotServedProblem(leaders, some), Advice: advice, Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),

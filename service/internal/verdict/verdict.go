@@ -295,8 +295,11 @@ func (r *Report) decide() {
 	}
 	const notOnlyWaiting = "Waiting alone will not be enough."
 	conclusion := "Waiting will not help."
-	if slices.ContainsFunc(lasting, func(reason Reason) bool { return reason.mayBeBrief }) {
-		conclusion = "" // that reason's advice is to try again first
+	switch brief := filter(lasting, func(reason Reason) bool { return reason.mayBeBrief }); {
+	case len(brief) == len(lasting):
+		conclusion = "" // the advice is to try again first
+	case len(brief) > 0:
+		conclusion = notOnlyWaiting
 	}
 	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
 	if r.lastsOnlyUnchecked() || waitsForHost {

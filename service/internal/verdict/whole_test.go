@@ -89,7 +89,7 @@ func TestAdviceForALeaderThatRejectsRequestsIsToTryAgainFirst(t *testing.T) {
 
 	failedDisk := topicWith(1, layout{replicas: "13", isr: "1", offline: "3"})
 	withLastingFault := isWhole(failedDisk, leaderRefuses).Advice.Text
-	require.Regexp(t, `Repair the disk.* Try again in a few seconds, .* restart the broker\.$`, withLastingFault)
+	require.Regexp(t, `Repair the disk.* Try again in a few seconds, .* Waiting alone will not be enough\.$`, withLastingFault)
 
 	onlyLastingFault := isWhole(failedDisk).Advice.Text
 	require.Regexp(t, `Repair the disk.* Waiting will not help\.$`, onlyLastingFault)
