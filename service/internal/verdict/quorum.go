@@ -232,7 +232,7 @@ func hostMayHaveBroker(s *Stop) *Reason {
 		return nil
 	}
 	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
-	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps, mayBeBrief: blocked.mayPassSoon()}
 	if !blocked.knowsFault() {
 		r.Verdict = Unknown
 	}

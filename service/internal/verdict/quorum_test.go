@@ -120,6 +120,8 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	deniedAndLagging := judge(controller, byHost, dedicated, minInSync(0), notSeen(inspect.GapMinInSync), lagging)
 	require.Contains(t, deniedAndLagging.Advice.Text, "Waiting alone will not be enough.")
 	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice.Text, "Check broker 3")
+	require.Regexp(t, `^Try again in a few seconds, .* instead of the host\.$`, judge(controller, byHost, dedicated, leaderRefuses).Advice.Text)
+	require.Contains(t, judge(controller, byHost, dedicated, onlyReplica).Advice.Text, "Waiting will not help.")
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.EqualExportedValues(t, Summary{

@@ -295,10 +295,10 @@ func (r *Report) decide() {
 	}
 	const notOnlyWaiting = "Waiting alone will not be enough."
 	conclusion := "Waiting will not help."
-	switch brief := filter(lasting, func(reason Reason) bool { return reason.mayBeBrief }); {
-	case len(brief) == len(lasting):
+	switch {
+	case r.mayPassSoon():
 		conclusion = "" // the advice is to try again first
-	case len(brief) > 0:
+	case slices.ContainsFunc(lasting, func(reason Reason) bool { return reason.mayBeBrief }):
 		conclusion = notOnlyWaiting
 	}
 	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
@@ -328,6 +328,11 @@ func (r *Report) decide() {
 		steps = append(steps, r.goOnWithout(english.Brokers(r.ignorable)))
 	}
 	r.Advice = suggest.Join(steps...)
+}
+
+// mayPassSoon reports whether each reason either ends with waiting, or may be a false alarm of a few seconds.
+func (r *Report) mayPassSoon() bool {
+	return !slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps && !reason.mayBeBrief })
 }
 
 // lastsOnlyUnchecked reports whether Kafka has faults that may pass, while coordsvc also lacks a fact that waiting won't
