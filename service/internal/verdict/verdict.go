@@ -206,7 +206,10 @@ func (s *Stop) tryOneAtATime() *Report {
 // matters more than something that coordsvc could not check, and either matters more if waiting won't help.
 func (r *Report) weight() int {
 	isLastingFault := func(reason Reason) bool { return reason.isFault && !reason.WaitingHelps }
+	isSureToLast := func(reason Reason) bool { return isLastingFault(reason) && !reason.mayBeBrief }
 	switch {
+	case slices.ContainsFunc(r.Reasons, isSureToLast):
+		return 4
 	case slices.ContainsFunc(r.Reasons, isLastingFault):
 		return 3
 	case r.knowsFault():
