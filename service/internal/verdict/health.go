@@ -75,7 +75,7 @@ func notServed(s *Stop) *Reason {
 		mayBeBrief: true,
 	}
 	if !s.whole {
-		r.Advice = suggest.Say(advice, " If this is the only reason listed, stopping the broker breaks nothing else.")
+		r.Advice = suggest.Say(advice, " If this is the only problem, stopping the broker breaks nothing else.")
 	}
 	return r
 }

@@ -122,7 +122,9 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	require.Contains(t, judge(controller, byHost, dedicated, broker3IsSilent).Advice.Text, "Check broker 3")
 	require.Regexp(t, `^Try again in a few seconds, .* instead of the host\.$`, judge(controller, byHost, dedicated, leaderRefuses).Advice.Text)
 	require.Contains(t, judge(controller, byHost, dedicated, onlyReplica).Advice.Text, "Waiting will not help.")
-	require.Contains(t, judge(controller, byHost, dedicated, leaderRefuses, onlyReplica).Advice.Text, `topic "a"`, "a brief fault must not hide a lasting one")
+	briefAndLasting := judge(controller, byHost, dedicated, leaderRefuses, onlyReplica).Advice.Text
+	require.Contains(t, briefAndLasting, `topic "a"`, "a brief fault must not hide a lasting one")
+	require.Regexp(t, `Try again in a few seconds, .* Waiting alone will not be enough\.$`, briefAndLasting)
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.EqualExportedValues(t, Summary{

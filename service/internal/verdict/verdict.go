@@ -203,7 +203,8 @@ func (s *Stop) tryOneAtATime() *Report {
 }
 
 // weight ranks the reports that are not Safe, and is highest for the one that the operator must see. A fault in Kafka
-// matters more than something that coordsvc could not check, and either matters more if waiting won't help.
+// matters more than something that coordsvc could not check, and either matters more if waiting won't help. A fault
+// that is sure to last ranks above one that may be brief.
 func (r *Report) weight() int {
 	isLastingFault := func(reason Reason) bool { return reason.isFault && !reason.WaitingHelps }
 	isSureToLast := func(reason Reason) bool { return isLastingFault(reason) && !reason.mayBeBrief }
@@ -301,7 +302,7 @@ func (r *Report) decide() {
 	switch {
 	case r.mayPassSoon():
 		conclusion = "" // the advice is to try again first
-	case slices.ContainsFunc(lasting, func(reason Reason) bool { return reason.mayBeBrief }):
+	case r.advisesTryingAgain():
 		conclusion = notOnlyWaiting
 	}
 	waitsForHost := r.blockedOnHost != nil && r.blockedOnHost.lastsOnlyUnchecked()
@@ -336,6 +337,15 @@ func (r *Report) decide() {
 // mayPassSoon reports whether each reason either ends with waiting, or may be a false alarm of a few seconds.
 func (r *Report) mayPassSoon() bool {
 	return !slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps && !reason.mayBeBrief })
+}
+
+// advisesTryingAgain reports whether any problem may be brief. That includes the problems of a broker that may run on the
+// named host, because their advice becomes part of this report's.
+func (r *Report) advisesTryingAgain() bool {
+	if r.blockedOnHost != nil && r.blockedOnHost.advisesTryingAgain() {
+		return true
+	}
+	return slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return reason.mayBeBrief })
 }
 
 // lastsOnlyUnchecked reports whether Kafka has faults that may pass, while coordsvc also lacks a fact that waiting won't
