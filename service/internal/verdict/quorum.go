@@ -232,7 +232,8 @@ func hostMayHaveBroker(s *Stop) *Reason {
 		return nil
 	}
 	message := english.Brokers(blocked.Brokers) + " may run on this host under another name"
-	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps, mayBeBrief: blocked.mayPassSoon()}
+	r := &Reason{Message: message, Brokers: blocked.Brokers, WaitingHelps: blocked.WaitingHelps}
+	r.mayBeBrief = !blocked.WaitingHelps && blocked.mayPassSoon()
 	if !blocked.knowsFault() {
 		r.Verdict = Unknown
 	}

@@ -125,6 +125,7 @@ func TestStoppingAControllersHostWaitsIfABrokerThatCannotStopMayRunOnIt(t *testi
 	briefAndLasting := judge(controller, byHost, dedicated, leaderRefuses, onlyReplica).Advice.Text
 	require.Contains(t, briefAndLasting, `topic "a"`, "a brief fault must not hide a lasting one")
 	require.Regexp(t, `Try again in a few seconds, .* Waiting alone will not be enough\.$`, briefAndLasting)
+	require.Regexp(t, `accept the risk\. Waiting will not help\.$`, judge(controller, byHost, voters("9", ""), lagging).Advice.Text)
 
 	both := judge(controller, byHost, dedicated, onlyReplica, lagging)
 	require.EqualExportedValues(t, Summary{
